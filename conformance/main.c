@@ -3,6 +3,7 @@
 
 #include "conformance/cli/command.h"
 #include "conformance/client/child.h"
+#include "lib/client/lease/lease.h"
 #include "lib/text/memory.h"
 
 static struct kt_command commands[] = {
@@ -71,6 +72,7 @@ int main(int argc, char **argv)
 	kt_exit_without_memory();
 	if (argc == 2 && strcmp(argv[1], CF_CHILD_ARGUMENT) == 0)
 		return cf_child_main();
+	kc_lease_name_parent();
 	if (argc == 1 || strcmp(argv[1], "-h") == 0)
 		hide_developer_commands();
 	return kt_cli_run(&cli, argc, argv);

@@ -1,3 +1,4 @@
+#include "lib/client/lease/lease.h"
 #include "lib/text/memory.h"
 #include "lib/text/opt.h"
 #include "loadgen/workload/clock.h"
@@ -33,6 +34,7 @@ int main(int argc, char **argv)
 	};
 
 	kt_exit_without_memory();
+	kc_lease_name_parent();
 	lg_stop_on_signals();
 	return kt_cli_run(&cli, argc, argv);
 }

@@ -70,7 +70,7 @@ bool cf_ids_is_own_name(const struct cf_ids *ids, const char *name)
 
 	if (*ids->topic_tag && strstr(name, ids->topic_tag))
 		return true;
-	name = cf_skip_underscores(name, ids->prefix);
+	name = kc_skip_underscores(name, ids->prefix);
 	return strncmp(name, ids->prefix, n) == 0 && !isdigit((unsigned char)name[n]);
 }
 

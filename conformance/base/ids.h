@@ -16,7 +16,7 @@
 
 #include <jansson.h>
 
-#include "conformance/base/run_name.h"
+#include "lib/client/lease/run_name.h"
 #include "lib/wire/map.h"
 
 #define CF_UNUSED_PRODUCER_MIN INT64_C(7000000000000)
@@ -29,7 +29,7 @@ enum cf_id_kind { CF_PRODUCER_ID, CF_SESSION_ID, CF_TOPIC_UUID, CF_MEMBER_ID, CF
 struct cf_ids {
 	json_t *given; /* "KIND ID" -> the topic's name for a topic id, else "" */
 	const char *prefix;
-	char topic_tag[CF_TOPIC_ID_MAX + 1]; /* is in the names of topics that follow a template; else "" */
+	char topic_tag[KC_TOPIC_ID_MAX + 1]; /* is in the names of topics that follow a template; else "" */
 };
 
 /* The kind of id that a field holds. Producer ids in record batches are not recognized. */

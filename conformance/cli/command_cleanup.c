@@ -1,14 +1,14 @@
-/* cleanup: removes what killed runs left on a cluster. */
+/* cleanup: removes what killed runs and loads left on a cluster. */
 #include <poll.h>
 #include <time.h>
 #include <unistd.h>
 
-#include "conformance/base/run_name.h"
 #include "conformance/cli/setup.h"
 #include "conformance/run/session/acls.h"
 #include "conformance/run/session/journal.h"
 #include "conformance/run/session/leftovers.h"
 #include "conformance/run/session/restore_points.h"
+#include "lib/client/lease/leases.h"
 
 #define PROGRAM "conformance cleanup"
 
@@ -38,7 +38,8 @@ static const struct kt_cli cli = {
 	.program = PROGRAM,
 	.options = options,
 	.about = "Aborts the transactions and deletes the ACLs, groups and topics left behind by dead runs with the "
-		 "same --topic-prefix. They are recognized by their generated names, so your own topics and groups "
+		 "same --topic-prefix, and by killed or failed loads of loadgen (with another prefix than the default, "
+		 "only if their names begin with it). They are recognized by their generated names, so your own topics and groups "
 		 "are kept even if they have that prefix. Also reverts the cluster-wide changes of runs that were "
 		 "killed on this machine.",
 	.examples = "conformance cleanup -b localhost:9092 --dry-run\n"
@@ -57,7 +58,7 @@ static const struct kt_cli cli = {
 
 struct cleanup {
 	const struct cf_target *target;
-	json_t *leases;
+	struct kc_leases leases;
 	size_t found, failed, kept;
 	struct kt_err acls_unlisted; /* no failure, because only runs with --grant-acls create ACLs */
 };
@@ -72,7 +73,11 @@ static void print_line(const char *label, const char *text)
 /* Counts and prints a leftover that stays because its run may be alive. */
 static bool is_kept(struct cleanup *cleanup, const char *name)
 {
-	if (cf_leases_show_death(cleanup->leases, cleanup->target, name) || given.force)
+	struct kc_run_id id;
+
+	/* Only the empty topic name has no id, and no run needs it. */
+	if (!kc_leftover_id_of(name, cleanup->target->profile->topicPrefix, &id) ||
+	    kc_leases_show_death(&cleanup->leases, id.number) || given.force)
 		return false;
 	print_line("kept", name);
 	cleanup->kept++;
@@ -153,13 +158,13 @@ static void remove_all(struct cleanup *cleanup, enum cf_leftover kind)
 {
 	struct kt_err err = {0};
 	json_t *all = cf_leftovers_find(cleanup->target, kind, &err), *names = json_array(), *name;
-	char text[CF_TOPIC_NAME_SIZE];
+	char text[KC_TOPIC_NAME_SIZE];
+	struct kc_lease_name lease;
 	size_t before_leases = 0, i;
 
 	json_array_foreach (all, i, name)
 		if (!is_kept(cleanup, cf_leftover_text(name, text, sizeof text)))
-			json_array_insert(names,
-					  cf_is_lease(cleanup->target, text) ? json_array_size(names) : before_leases++,
+			json_array_insert(names, kc_lease_name_of(text, &lease) ? json_array_size(names) : before_leases++,
 					  name);
 	json_decref(all);
 	/* A lease stays while anything is left, to show the next cleanup that its run is dead. */
@@ -265,8 +270,8 @@ static void print_unlisted(const struct cf_target *target, const char *resources
 
 static int clean(const struct cf_target *target)
 {
-	json_t *topics = cf_leftovers_find(target, CF_LEFT_TOPIC, &(struct kt_err){0});
-	struct cleanup cleanup = {.target = target, .leases = cf_leases_find(target, topics)};
+	json_t *topics = cf_topics_list(target);
+	struct cleanup cleanup = {.target = target, .leases = kc_leases_find(NULL, topics)};
 
 	json_decref(topics);
 	remove_acls(&cleanup);
@@ -286,11 +291,11 @@ static int clean(const struct cf_target *target)
 	if (cleanup.kept)
 		printf("\n%zu more were kept, because their run is not known to be dead. The lease of a killed run "
 		       "expires after %d minutes; --force removes them now, also those without a lease",
-		       cleanup.kept, CF_LEASE_MINUTES + 1);
+		       cleanup.kept, KC_LEASE_MINUTES + 1);
 	putchar('\n');
 	if (!cleanup.failed && !given.dry_run)
-		cf_leases_forget(cleanup.leases);
-	json_decref(cleanup.leases);
+		kc_leases_forget(&cleanup.leases);
+	kc_leases_fini(&cleanup.leases);
 	return cleanup.failed || (cleanup.kept && !given.dry_run) ? KT_EXIT_INCOMPLETE : KT_EXIT_OK;
 }
 

@@ -4,9 +4,9 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "conformance/base/seed.h"
+#include "lib/text/seed.h"
 #include "conformance/cli/repeat.h"
-#include "conformance/cli/setup.h"
+#include "conformance/cli/turn.h"
 #include "conformance/diff/reference.h"
 #include "conformance/diff/save.h"
 #include "conformance/diff/search.h"
@@ -486,10 +486,10 @@ static int load(struct session *session, int side)
 
 static int reach(struct session *session, int side)
 {
-	int status = cf_setup_target(&session->setups[side], session->addresses[side], PROGRAM);
+	int status = cf_turn_reach(&session->setups[side], session->addresses[side], PROGRAM);
 
 	if (status == 0)
-		cf_setup_begin(&session->setups[side], PROGRAM);
+		status = cf_turn_begin(&session->setups[side], false, PROGRAM);
 	if (given.has_no_users)
 		cf_setup_end_watch(&session->setups[side]);
 	return status;
@@ -525,7 +525,7 @@ int cf_command_diff(int argc, char **argv)
 		return KT_EXIT_USAGE;
 	}
 	if (given.seed < 0)
-		given.seed = cf_random_seed();
+		given.seed = kt_random_seed();
 	cf_catch_signals();
 	status = prepare(&session);
 	session.findings = json_object();

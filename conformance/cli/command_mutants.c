@@ -12,7 +12,7 @@
 #include "conformance/target/fake.h"
 #include "conformance/mutation/kill.h"
 #include "conformance/suite/mutants.h"
-#include "conformance/base/seed.h"
+#include "lib/text/seed.h"
 #include "conformance/cli/setup.h"
 #include "lib/text/file.h"
 #include "lib/text/near.h"
@@ -576,7 +576,7 @@ int cf_command_mutants(int argc, char **argv)
 		return status;
 	matrix.talks = !given.json;
 	if (given.seed < 0)
-		given.seed = cf_random_seed();
+		given.seed = kt_random_seed();
 	pthread_mutex_init(&matrix.lock, NULL);
 	sigaction(SIGINT, &action, NULL);
 	sigaction(SIGTERM, &action, NULL);

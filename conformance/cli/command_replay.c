@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "conformance/cli/command.h"
-#include "conformance/base/run_name.h"
+#include "lib/client/lease/run_name.h"
 #include "conformance/suite/access.h"
 #include "conformance/suite/incident.h"
 #include "conformance/cli/bypass.h"
@@ -23,7 +23,7 @@
 #include "conformance/run/result/redact.h"
 #include "conformance/run/session/run.h"
 #include "conformance/run/runner/rows.h"
-#include "conformance/cli/setup.h"
+#include "conformance/cli/turn.h"
 #include "lib/logdir/partition.h"
 #include "lib/text/table.h"
 #include "lib/wire/input/incidents.h"
@@ -107,9 +107,11 @@ static const struct kt_cli cli = {
 /* Returns 0 or the exit code. */
 static int reach_target(struct cf_setup *setup, const struct cf_case *const *cases, size_t n)
 {
-	int status = cf_setup_target(setup, given.bootstrap, PROGRAM);
+	int status = cf_turn_reach(setup, given.bootstrap, PROGRAM);
+	bool is_exclusive = false;
 
 	for (size_t i = 0; status == 0 && i < n; i++) {
+		is_exclusive |= cf_case_needs_cluster(cases[i], &setup->target);
 		if (!cf_case_lacks_permission(cases[i], &setup->target))
 			continue;
 		fprintf(stderr, PROGRAM ": the case%s%s needs " CF_NEEDS_CLUSTER_WIDE "\n", n > 1 ? " " : "",
@@ -120,9 +122,7 @@ static int reach_target(struct cf_setup *setup, const struct cf_case *const *cas
 		cf_announce_addresses(&setup->target, PROGRAM);
 	if (status == 0 && setup->target.note[0])
 		fprintf(stderr, "%s: %s\n", PROGRAM, setup->target.note);
-	if (status == 0)
-		cf_setup_begin(setup, PROGRAM);
-	return status;
+	return status ? status : cf_turn_begin(setup, is_exclusive, PROGRAM);
 }
 
 static bool has_unrestored; /* a case has left the cluster changed */
@@ -435,24 +435,21 @@ static int replay_data(const char *path, struct cf_input *input, struct cf_sandb
 static int replay_recorded(struct cf_setup *setup, const char *path, struct cf_input *input)
 {
 	bool is_capture = input && input->kind == CF_IN_PCAP;
-	int status = cf_setup_target(setup, given.bootstrap, PROGRAM);
+	int status = cf_turn_reach(setup, given.bootstrap, PROGRAM);
 	struct cf_sandbox sandbox;
 	struct kt_err err = {0};
 
 	/* The capture may bring the login that the probe lacks. */
-	if (status == KT_EXIT_ENGINE && is_capture && setup->profile.cluster_wide == CF_CLAIMS_PRESENT) {
+	if (status == KT_EXIT_ENGINE && setup->bootstrap && is_capture && setup->profile.cluster_wide == CF_CLAIMS_PRESENT) {
 		fprintf(stderr,
 			"%s: warning: the broker could not be probed, so the captured requests are sent without "
 			"first creating their topics\n", PROGRAM);
 		return complain(path, &err, replay_capture(setup, input, NULL, &err));
 	}
+	/* Only a capture can have requests that change the cluster. */
+	status = status ? status : cf_turn_begin_recorded(setup, is_capture && setup->target.cluster_wide);
 	if (status)
 		return status;
-	cf_catch_signals();
-	cf_lease_take(&setup->lease, &setup->target);
-	if (!setup->target.cluster_wide)
-		cf_lease_publish(&setup->lease);
-	cf_setup_watch(setup);
 	cf_sandbox_init(&sandbox, &setup->target, &cf_interrupted);
 	status = is_capture ? replay_capture(setup, input, &sandbox, &err) : replay_data(path, input, &sandbox, &err);
 	if (sandbox.has_conflict)

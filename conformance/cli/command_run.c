@@ -9,6 +9,7 @@
 #include "conformance/cli/command.h"
 #include "conformance/cli/run_note.h"
 #include "conformance/cli/run_session.h"
+#include "conformance/cli/turn.h"
 #include "conformance/report/output.h"
 #include "conformance/report/plan.h"
 #include "conformance/run/runner/baseline_file.h"
@@ -22,7 +23,7 @@
 #include "conformance/run/runner/pace.h"
 #include "conformance/run/runner/rows.h"
 #include "conformance/run/result/workflows.h"
-#include "conformance/base/seed.h"
+#include "lib/text/seed.h"
 #include "lib/text/file.h"
 #include "lib/text/outdir.h"
 #include "lib/text/shell.h"
@@ -356,7 +357,8 @@ static int reach_target(struct cf_run_session *session)
 	setup->profile.avoids_unreadable = true;
 	cf_trail_begin(&trail, &setup->target);
 	trail.announces_waits = true;
-	status = cf_setup_target(setup, given.command ? session->launcher.bootstrap : given.bootstrap, PROGRAM);
+	status = (given.dry_run ? cf_setup_target : cf_turn_reach)(
+		setup, given.command ? session->launcher.bootstrap : given.bootstrap, PROGRAM);
 	json_t *bypass = status == 0 && !given.dry_run ? cf_bypass_row(&setup->target, session->marks.baseline) : NULL;
 
 	if (bypass) {
@@ -371,8 +373,8 @@ static int reach_target(struct cf_run_session *session)
 		status = KT_EXIT_USAGE;
 	if (status == 0 && !given.dry_run) {
 		cf_warn_of_leftovers(&setup->target, PROGRAM);
-		cf_setup_begin(setup, PROGRAM);
-		if (cf_rules_check_creation(&session->rules, &setup->target, &err))
+		status = cf_turn_begin(setup, false, PROGRAM);
+		if (status == 0 && cf_rules_check_creation(&session->rules, &setup->target, &err))
 			status = KT_EXIT_USAGE;
 	}
 	if (err.code)
@@ -380,6 +382,7 @@ static int reach_target(struct cf_run_session *session)
 	if (status != KT_EXIT_USAGE && !given.dry_run)
 		session->setup_crash = cf_setup_crash(&trail, session->setup_note, sizeof session->setup_note);
 	cf_trail_end(&trail);
+	session->start += setup->waited_ms;
 	if (session->setup_crash)
 		cf_row_conclude(session->setup_crash, &setup->profile);
 	return status == KT_EXIT_ENGINE && !given.dry_run ? report_failed_handshake(session) : status;
@@ -454,7 +457,7 @@ int cf_command_run(int argc, char **argv)
 	if (!kt_cli_begin(&cli, &argc, argv, &status))
 		return status;
 	if (given.seed < 0)
-		given.seed = cf_random_seed();
+		given.seed = kt_random_seed();
 	snprintf(session.seed, sizeof session.seed, "%lld", (long long)given.seed);
 	session.lines = given.out || given.formats.n == 0;
 	if (!session.lines)
@@ -478,7 +481,7 @@ int cf_command_run(int argc, char **argv)
 		run_cases(&session);
 		status = cf_session_tell(&session);
 	}
-	cf_lease_release(&session.setup.lease);
+	cf_lease_release(&session.setup.lease, &session.setup.target);
 	session.launcher.is_in_a_hurry = cf_interrupted == CF_TIME_IS_UP;
 	cf_launcher_fini(&session.launcher, status != 0);
 	json_decref(session.result);

@@ -1,14 +1,12 @@
 #include "conformance/cli/setup.h"
 
 #include <errno.h>
-#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "conformance/client/java.h"
-#include "conformance/run/runner/calibrate.h"
 #include "conformance/run/runner/runner.h"
 #include "conformance/run/session/journal.h"
 #include "conformance/run/session/leftovers.h"
@@ -191,7 +189,7 @@ static int fit_profile(struct cf_setup *setup, struct kt_err *err)
 	return 0;
 }
 
-static const char *choose_bootstrap(const struct cf_setup *setup, const char *given, const char *program)
+const char *cf_setup_bootstrap(const struct cf_setup *setup, const char *given, const char *program)
 {
 	if (!given && !setup->profile.bootstrap)
 		fprintf(stderr, "%s: no broker was given; use --bootstrap-server HOST:PORT\n", program);
@@ -271,19 +269,37 @@ static void warn_of_ignored_plugins(const struct cf_target *target, const char *
 	}
 }
 
+static int probe(struct cf_setup *setup, struct kt_err *err)
+{
+	struct cf_target *target = &setup->target;
+
+	if (cf_target_probe(target, setup->bootstrap, &setup->profile, err))
+		return err->code;
+	target->is_own = cf_target_is_own(target);
+	target->cluster_wide |= setup->profile.cluster_wide == CF_CLAIMS_NOTHING && cf_target_is_new(target);
+	return 0;
+}
+
+int cf_setup_probe_again(struct cf_setup *setup, const char *program)
+{
+	struct kt_err err = {0};
+
+	cf_target_fini(&setup->target);
+	return probe(setup, &err) ? exit_code_of(&err, program) : 0;
+}
+
 int cf_setup_target(struct cf_setup *setup, const char *bootstrap, const char *program)
 {
 	struct kt_err err = {0};
 
-	bootstrap = choose_bootstrap(setup, bootstrap, program);
+	bootstrap = setup->bootstrap = cf_setup_bootstrap(setup, bootstrap, program);
 	if (!bootstrap)
 		return KT_EXIT_USAGE;
 	if (kt_terminal_width(stderr) > 0 && !setup->profile.launcher)
 		fprintf(stderr, "%s: connecting to %s\n", program, KT_MASKED_URL(bootstrap));
-	if (cf_target_probe(&setup->target, bootstrap, &setup->profile, &err) || fit_profile(setup, &err))
+	if (probe(setup, &err) || fit_profile(setup, &err))
 		return exit_code_of(&err, program);
 	warn_of_ignored_plugins(&setup->target, program);
-	setup->target.is_own = cf_target_is_own(&setup->target);
 	return 0;
 }
 
@@ -348,17 +364,6 @@ void cf_limit_time(int seconds)
 	alarm((unsigned)seconds);
 }
 
-/* After a large block has been freed, glibc keeps later ones in the heap of their thread. Each worker would hold on to
- * the megabytes of its largest case, unless the threshold is fixed. */
-static void return_large_blocks(void)
-{
-#ifdef M_MMAP_THRESHOLD
-	enum { LARGE_BLOCK_BYTES = 512 << 10 };
-
-	mallopt(M_MMAP_THRESHOLD, LARGE_BLOCK_BYTES);
-#endif
-}
-
 void cf_setup_watch(struct cf_setup *setup)
 {
 	if (cf_target_is_shared(&setup->target))
@@ -376,45 +381,10 @@ enum cf_crashed cf_setup_end_watch(struct cf_setup *setup)
 	return cf_limits_crashed(limits);
 }
 
-void cf_setup_begin(struct cf_setup *setup, const char *program)
-{
-	struct kt_err err = {0};
-	const char *obstacle = NULL, *template = setup->profile.topic_template;
-	int given_factor = setup->profile.replication_factor;
-
-	cf_catch_signals();
-	setup->target.limits->stop = &cf_interrupted;
-	setup->target.journaled = true;
-	return_large_blocks();
-	cf_lease_take(&setup->lease, &setup->target);
-	if (cf_calibrate(&setup->target, &setup->profile, &err))
-		fprintf(stderr, "%s: warning: cannot read the broker's default topic configs (%s); cases may fail if "
-				"they differ from Kafka's defaults\n",
-			program, err.text);
-	if (!err.code)
-		cf_lease_publish(&setup->lease);
-	if (setup->profile.replication_factor > 1 && setup->profile.replication_factor != given_factor)
-		fprintf(stderr, "%s: the cluster demands replicated topics, so the replication factor is %d\n", program,
-			setup->profile.replication_factor);
-	if (*setup->target.create_failure)
-		fprintf(stderr, "%s: warning: %s; topics are auto-created instead\n", program,
-			setup->target.create_failure);
-	if (setup->target.keeps_topics)
-		fprintf(stderr, "%s: warning: topics cannot be deleted, so the topics that this run creates (%s%s) "
-				"will remain on the broker\n",
-			program, template ? template : setup->profile.topicPrefix,
-			template ? ", where {id} begins with \"kassay\"" : "*");
-	if (!setup->items || cf_unprivileged_is_used(setup->items))
-		obstacle = cf_unprivileged_check(&setup->target);
-	if (obstacle)
-		fprintf(stderr, "%s: warning: %s\n", program, obstacle);
-	cf_setup_watch(setup);
-}
-
 void cf_setup_fini(struct cf_setup *setup)
 {
 	cf_setup_end_watch(setup);
-	cf_lease_release(&setup->lease);
+	cf_lease_release(&setup->lease, &setup->target);
 	cf_java_close(setup->profile.java);
 	setup->profile.java = NULL;
 	cf_target_fini(&setup->target);

@@ -14,10 +14,12 @@ struct cf_setup {
 	struct cf_suite suite;
 	struct cf_profile profile;
 	struct cf_target target;
-	struct cf_lease lease;
+	struct kc_lease lease;
 	const char *profile_file;     /* or NULL */
 	json_t *topic_configs;        /* that the profile borrows */
 	const struct cf_items *items; /* the selected cases, or NULL if they are not known */
+	const char *bootstrap;        /* at which the target was probed */
+	int64_t waited_ms;            /* for other runs */
 	bool tests_proposals;         /* a launcher gets the test plugins for those cases */
 };
 
@@ -69,8 +71,12 @@ int cf_login_load(struct kc_login *login, const char *file, struct kt_err *err);
 int cf_setup_open(struct cf_setup *setup, const char *data, const char *profile, const char *program);
 /* The same, and always loads the cases. */
 int cf_setup_load(struct cf_setup *setup, const char *data, const char *profile, const char *program);
+/* The address that was given, or else the profile's. NULL, with a message, if there is neither. */
+const char *cf_setup_bootstrap(const struct cf_setup *setup, const char *given, const char *program);
 /* Finds out about the target, by bootstrap or as the profile says. 0 or the exit code. */
 int cf_setup_target(struct cf_setup *setup, const char *bootstrap, const char *program);
+/* Probes the target again, because another run may have changed it. 0 or the exit code. */
+int cf_setup_probe_again(struct cf_setup *setup, const char *program);
 /* Applies options to the profile; call it before cf_setup_target(). 0 or the exit code. */
 int cf_setup_options(struct cf_setup *setup, const struct cf_target_options *options, const char *program);
 /* Cuts `-- COMMAND` off the arguments, and returns its words; NULL if there are none. */
@@ -81,12 +87,10 @@ int cf_setup_launch(struct cf_setup *setup, struct cf_launcher *launcher, const 
 		    const char *out, const char *program);
 /* Warns of the topics and cluster-wide changes that other runs have left. */
 void cf_warn_of_leftovers(const struct cf_target *target, const char *program);
-/* Prepares to run cases: catches signals, takes a lease, starts the undo journal and calibrates the target. */
-void cf_setup_begin(struct cf_setup *setup, const char *program);
 /* Set by SIGINT, SIGTERM, SIGHUP and SIGPIPE after cf_catch_signals(). Running cases end and clean up. */
 extern atomic_int cf_interrupted;
 void cf_catch_signals(void);
-/* On a shared cluster, makes a crash set cf_interrupted (target/crash_watch.h). cf_setup_begin() calls it. */
+/* On a shared cluster, makes a crash set cf_interrupted (target/crash_watch.h). cf_turn_begin() calls it. */
 void cf_setup_watch(struct cf_setup *setup);
 /* Ends that, and takes the crash back from cf_interrupted. Returns what the watch has seen. */
 enum cf_crashed cf_setup_end_watch(struct cf_setup *setup);

@@ -389,7 +389,7 @@ int cf_search_run(struct cf_search *search, struct kt_err *err)
 	int started = 0;
 
 	pthread_mutex_init(&search->lock, NULL);
-	cf_run_name_new(search->name);
+	kc_run_name_new(search->name);
 	search->stream = (struct cf_stream){.dice = {search->limits.seed}, .undrawn = search->limits.count};
 	search->generator.always_reads_logs = search->known->needs_logs;
 	search->absent = json_array();

@@ -8,7 +8,7 @@
 #include <signal.h>
 #include <stdatomic.h>
 
-#include "conformance/base/run_name.h"
+#include "lib/client/lease/run_name.h"
 #include "conformance/diff/known.h"
 #include "conformance/diff/stream.h"
 
@@ -46,7 +46,7 @@ struct cf_search {
 
 	/* The results; `lock` guards them while the search runs. */
 	pthread_mutex_t lock;
-	char name[CF_RUN_NAME_SIZE];
+	char name[KC_RUN_NAME_SIZE];
 	bool leader_epochs, one_leader;
 	atomic_bool cluster_denied;
 	json_t *absent;	     /* APIs that one broker lacks */

@@ -3,14 +3,14 @@
 #define KASSAY_CONFORMANCE_POLICY_ROUTE_H
 
 #include "conformance/base/protocol.h"
-#include "conformance/base/run_name.h"
+#include "lib/client/lease/run_name.h"
 #include "conformance/base/vars.h"
 #include "conformance/policy/rules.h"
 #include "conformance/policy/verbs.h"
 #include "conformance/run/result/result.h"
 #include "conformance/run/verbs/verbs.h"
 
-enum { NAME_SIZE = CF_TOPIC_NAME_SIZE, TEXT_SIZE = 600 };
+enum { NAME_SIZE = KC_TOPIC_NAME_SIZE, TEXT_SIZE = 600 };
 enum operation { SET, DELETE, APPEND, SUBTRACT };
 /* A gateway parses requests itself, and may check only the first element of a list, or only recent versions. */
 enum form { PLAIN, LATER_CONFIG, LATER_TOPIC, OLDEST_VERSION, FORMS };

@@ -18,10 +18,10 @@ static __attribute__((format(printf, 2, 3))) void show(const struct cf_route *a,
 /* A template stands for itself, with a short id. */
 static void show_topic(const struct cf_route *a)
 {
-	const char *id = a->rule->kind == CF_RULE_NAME ? strstr(a->value, CF_ID_PLACEHOLDER) : NULL;
+	const char *id = a->rule->kind == CF_RULE_NAME ? strstr(a->value, KC_ID_PLACEHOLDER) : NULL;
 
 	if (id)
-		show(a, " --topic=%.*skassaycheck%s", (int)(id - a->value), a->value, id + strlen(CF_ID_PLACEHOLDER));
+		show(a, " --topic=%.*skassaycheck%s", (int)(id - a->value), a->value, id + strlen(KC_ID_PLACEHOLDER));
 	else
 		show(a, " --topic TOPIC");
 }
@@ -95,7 +95,7 @@ void cf_route_name_topic(struct cf_route *a, const char *role, bool is_new)
 
 	snprintf(name, sizeof name, is_new ? "%s%s-%zu" : "%s%s", cf_text(a->args, "topic"), role,
 		 json_array_size(a->run->session.topics));
-	cf_topic_name(a->resource, a->rule->kind == CF_RULE_NAME ? a->value : profile->topic_template,
+	kc_topic_name(a->resource, a->rule->kind == CF_RULE_NAME ? a->value : profile->topic_template,
 		      profile->topicPrefix, name);
 }
 

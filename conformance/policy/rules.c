@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "conformance/base/run_name.h"
+#include "lib/client/lease/run_name.h"
 #include "lib/config/parse.h"
 #include "lib/config/user.h"
 #include "lib/payload/samples.h"
@@ -309,25 +309,25 @@ static struct cf_rule *add_rule(struct cf_rules *rules)
 /* Without the id, a route could create or delete somebody else's topic. */
 static bool is_template(const char *template)
 {
-	const char *id = strstr(template, CF_ID_PLACEHOLDER);
-	char name[CF_TOPIC_NAME_SIZE + 1];
+	const char *id = strstr(template, KC_ID_PLACEHOLDER);
+	char name[KC_TOPIC_NAME_SIZE + 1];
 
 	if (!id)
 		return false;
-	snprintf(name, sizeof name, "%.*s%0*d%s", (int)(id - template), template, CF_TOPIC_ID_MAX, 0,
-		 id + strlen(CF_ID_PLACEHOLDER));
+	snprintf(name, sizeof name, "%.*s%0*d%s", (int)(id - template), template, KC_TOPIC_ID_MAX, 0,
+		 id + strlen(KC_ID_PLACEHOLDER));
 	return is_name(name, MAX_TOPIC_NAME);
 }
 
 static void read_names(struct cf_rules *rules, struct kt_obj *names, struct kt_arr *illegal)
 {
 	static const char form[] =
-		"must have " CF_ID_PLACEHOLDER " once, and otherwise only what Kafka allows in a topic "
+		"must have " KC_ID_PLACEHOLDER " once, and otherwise only what Kafka allows in a topic "
 		"name: up to %d letters, digits, '.', '_' and '-'";
 	const char *template;
 
 	if (!is_template(rules->topic_template))
-		kt_obj_fail(names, "legal", KT_EUSAGE, form, MAX_TOPIC_NAME - CF_TOPIC_ID_MAX);
+		kt_obj_fail(names, "legal", KT_EUSAGE, form, MAX_TOPIC_NAME - KC_TOPIC_ID_MAX);
 	for (size_t i = 1; kt_arr_str(illegal, &template); i++) {
 		struct cf_rule *rule = add_rule(rules);
 
@@ -337,7 +337,7 @@ static void read_names(struct cf_rules *rules, struct kt_obj *names, struct kt_a
 		rule->legal = rules->topic_template;
 		rule->illegal = template;
 		if (!is_template(template))
-			kt_arr_fail(illegal, KT_EUSAGE, form, MAX_TOPIC_NAME - CF_TOPIC_ID_MAX);
+			kt_arr_fail(illegal, KT_EUSAGE, form, MAX_TOPIC_NAME - KC_TOPIC_ID_MAX);
 		else if (strcmp(template, rule->legal) == 0)
 			kt_arr_fail(illegal, KT_EUSAGE, "must differ from \"legal\"");
 	}

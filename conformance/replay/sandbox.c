@@ -3,7 +3,7 @@
 #include <fnmatch.h>
 #include <sys/param.h>
 
-#include "conformance/base/run_name.h"
+#include "lib/client/lease/run_name.h"
 #include "conformance/base/vars.h"
 #include "conformance/inspect/nested.h"
 #include "conformance/pcap/message.h"
@@ -539,7 +539,7 @@ int cf_sandbox_prepare(struct cf_sandbox *sandbox, struct kw_slice frame, const 
 
 void cf_sandbox_init(struct cf_sandbox *sandbox, const struct cf_target *target, const atomic_int *interrupted)
 {
-	char name[CF_RUN_NAME_SIZE];
+	char name[KC_RUN_NAME_SIZE];
 
 	*sandbox = (struct cf_sandbox){.isolated = !target->cluster_wide,
 				       .interrupted = interrupted,
@@ -550,7 +550,7 @@ void cf_sandbox_init(struct cf_sandbox *sandbox, const struct cf_target *target,
 				       .met = json_object(),
 				       .originals = json_object(),
 				       .created = json_object()};
-	cf_run_name_new(name);
+	kc_run_name_new(name);
 	cf_session_init(&sandbox->session, target, name, 0);
 	cf_undo_init(&sandbox->undo, &sandbox->session);
 	cf_guard_init(&sandbox->guard, &sandbox->undo);

@@ -2,7 +2,7 @@
 #ifndef KASSAY_CONFORMANCE_NEW_TOPIC_H
 #define KASSAY_CONFORMANCE_NEW_TOPIC_H
 
-#include "conformance/base/run_name.h"
+#include "lib/client/lease/run_name.h"
 #include "conformance/target/target.h"
 
 enum { CF_DEFAULT_FACTOR = -1 };
@@ -23,7 +23,7 @@ int cf_target_factor(const struct cf_target *target);
 int cf_target_partitions(const struct cf_target *target);
 /* A name that begins with $run, as a policy's template demands it. It lasts until the end of the enclosing block. */
 #define CF_TOPIC_NAME(target, name)                                                     \
-	cf_topic_name((char[CF_TOPIC_NAME_SIZE]){0}, (target)->profile->topic_template, \
+	kc_topic_name((char[KC_TOPIC_NAME_SIZE]){0}, (target)->profile->topic_template, \
 		      (target)->profile->topicPrefix, name)
 /* Whether the cluster accepts and applies manual assignments. */
 bool cf_target_assigns(const struct cf_target *target);

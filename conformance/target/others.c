@@ -34,6 +34,13 @@ bool cf_target_is_own(const struct cf_target *target)
 	return target->profile->launcher && is_self_contained(target);
 }
 
+bool cf_target_is_new(const struct cf_target *target)
+{
+	const struct cf_launcher *launcher = target->profile->launcher;
+
+	return target->is_own && kx_workspace_is_dir(&launcher->workspace, launcher->ready.dir);
+}
+
 bool cf_target_is_shared(const struct cf_target *target)
 {
 	return !target->is_own && !target->is_disposable && target->profile->cluster_wide != CF_CLAIMS_PRESENT;

@@ -10,7 +10,9 @@
 int cf_target_open_cluster(const struct cf_target *target, struct kc_cluster **cluster, struct kt_err *err);
 /* Whether the run has started the broker, and its processes connect only to each other. */
 bool cf_target_is_own(const struct cf_target *target);
-/* False for such a broker, for a fakebroker that is no proxy, and with --cluster-wide. */
+/* Whether such a broker also keeps its data in the empty directory that the run has made for it. */
+bool cf_target_is_new(const struct cf_target *target);
+/* False for a broker of the run's own, for a fakebroker that is no proxy, and with --cluster-wide. */
 bool cf_target_is_shared(const struct cf_target *target);
 
 #endif

@@ -391,19 +391,25 @@ static const char *mv_topic_config(const struct cf_target *target)
 	return json_string_value(json_object_get(target->profile->names, "mv.topic-config"));
 }
 
-/* Returns the DescribeConfigs response for the first topic of the cluster; NULL if there is none or it is denied. */
-static json_t *describe_any_topic(struct cf_link *link)
+static void probe_topics(struct cf_target *target, struct cf_link *link)
 {
-	json_t *metadata = NULL, *described = NULL, *name;
+	json_t *metadata = NULL;
+
+	cf_link_ask(link, "Metadata", CF_LATEST, json_pack("{s:n}", "topics"), &metadata, &(struct kt_err){0});
+	target->topics = cf_collect(metadata, "topics.name");
+	json_decref(metadata);
+}
+
+/* Returns the DescribeConfigs response for the first topic of the cluster; NULL if there is none or it is denied. */
+static json_t *describe_any_topic(const struct cf_target *target, struct cf_link *link)
+{
+	json_t *described = NULL, *name = json_array_get(target->topics, 0);
 	struct kt_err err = {0};
 
-	cf_link_ask(link, "Metadata", CF_LATEST, json_pack("{s:n}", "topics"), &metadata, &err);
-	name = cf_at(metadata, "topics[0].name");
 	if (json_is_string(name))
 		cf_link_call(link, KW_API_DescribeConfigs, CF_LATEST,
 			     json_pack("{s:[{s:i, s:O, s:n}]}", "resources", "resourceType", CF_CONFIG_TOPIC,
 				       "resourceName", name, "configurationKeys"), &described, &err);
-	json_decref(metadata);
 	if (cf_at(described, "results[0].configs[0]"))
 		return described;
 	json_decref(described);
@@ -430,7 +436,7 @@ static void topic_lists_config(struct cf_target *target, enum cf_capability capa
 /* Even CreateTopics with validateOnly is a write to a broker that ignores the flag, so an existing topic is read. */
 static void probe_topic_configs(struct cf_target *target, struct cf_link *link)
 {
-	json_t *described = describe_any_topic(link);
+	json_t *described = describe_any_topic(target, link);
 
 	topic_lists_config(target, CF_CAN_TOPIC_VALIDATORS, described, CF_VALIDATOR_CLASSES);
 	topic_lists_config(target, CF_CAN_MV_TOPIC_CONFIG, described, mv_topic_config(target));
@@ -555,6 +561,7 @@ int cf_target_probe(struct cf_target *target, const char *bootstrap, const struc
 		return err->code;
 	found(target, CF_CAN_BROKERS, target->brokers > 1, "Metadata lists %d broker%s", target->brokers,
 	      target->brokers == 1 ? "" : "s");
+	probe_topics(target, &link);
 	probe_controller(target);
 	probe_features(target);
 	probe_broker_configs(target, &link);

@@ -363,6 +363,7 @@ json_t *cf_target_json(const struct cf_target *target)
 void cf_target_fini(struct cf_target *target)
 {
 	json_decref(target->metadata);
+	json_decref(target->topics);
 	json_decref(target->apis);
 	json_decref(target->controller_apis);
 	json_decref(target->settings);
@@ -376,5 +377,5 @@ void cf_target_fini(struct cf_target *target)
 	free(target->compaction);
 	target->compaction = NULL;
 	target->settings = target->pins = target->unpinned = target->stricter = NULL;
-	target->metadata = target->apis = target->controller_apis = NULL;
+	target->metadata = target->topics = target->apis = target->controller_apis = NULL;
 }

@@ -28,6 +28,7 @@ struct cf_target {
 	int broker_id, brokers;          /* its node id; brokers in the cluster */
 	int distance_ms;                 /* the round trip to a distant target; 0 for a near one */
 	json_t *metadata;                /* the answer, owned */
+	json_t *topics;                  /* the names of all, read before any setting; owned */
 	const char *cluster_id;          /* in metadata, or "" */
 	char note[800];                  /* what whoever gave the address should know, or "" */
 	char controller_host[KT_HOST_MAX];   /* "" if there is none */

@@ -336,6 +336,15 @@ json_t *cf_trail_request(const struct cf_trail *trail)
 	return step;
 }
 
+void cf_trail_forget(void)
+{
+	if (!current)
+		return;
+	cf_trail_forget_refusals();
+	kw_buf_clear(&current->request);
+	current->silent_port = 0;
+}
+
 void cf_trail_forget_refusals(void)
 {
 	if (current)

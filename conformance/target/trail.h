@@ -93,6 +93,8 @@ void cf_trail_note_retry(int pause_ms);
 void cf_trail_note_refusal(const char *host, int port);
 /* After the kit itself has restarted the broker, they are no sign of a crash. */
 void cf_trail_forget_refusals(void);
+/* Also forgets the recorded request. */
+void cf_trail_forget(void);
 /* `code` is the result of waiting for a response: KT_OK, KT_ETIMEOUT, or another error of the connection. */
 void cf_trail_note_wait(const struct cf_link *link, int code);
 /* `error` is the first one in the response, or 0. */

@@ -12,6 +12,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "lib/text/outdir.h"
+
 /* The ports lie below those of outgoing connections, one of which could otherwise take the port during a restart. The
  * next few are free too, because launchers count up from the port for further brokers. */
 enum { FIRST_PORT = 10000, PORT_COUNT = 10000, ADJACENT_PORTS = 8, PORT_TRIES = 100 };
@@ -115,6 +117,11 @@ int kx_workspace_create(struct kx_workspace *workspace, struct kt_err *err)
 	if (mkdir(broker_dir(workspace), S_IRWXU))
 		return kt_fail(err, KT_ESYS, "cannot create %s: %s", broker_dir(workspace), strerror(errno));
 	return 0;
+}
+
+bool kx_workspace_is_dir(const struct kx_workspace *workspace, const char *path)
+{
+	return workspace->root && kt_same_file(broker_dir(workspace), path);
 }
 
 bool kx_workspace_has_data(const struct kx_workspace *workspace)

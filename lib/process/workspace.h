@@ -17,6 +17,8 @@ struct kx_workspace {
 
 /* KT_ESYS, KT_ENOMEM. kx_workspace_remove() is to be called whatever the outcome. */
 int kx_workspace_create(struct kx_workspace *workspace, struct kt_err *err);
+/* Whether the path leads to the launcher's directory. */
+bool kx_workspace_is_dir(const struct kx_workspace *workspace, const char *path);
 /* Whether the launcher has put anything into its directory. */
 bool kx_workspace_has_data(const struct kx_workspace *workspace);
 void kx_workspace_remove(struct kx_workspace *workspace);

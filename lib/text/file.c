@@ -191,6 +191,15 @@ int kt_file_make_dir(const char *path, struct kt_err *err)
 	return access(part, W_OK | X_OK) ? kt_fail(err, KT_EFILE, "%s: %s", path, strerror(errno)) : 0;
 }
 
+bool kt_state_dir(char dir[PATH_MAX], const char *name)
+{
+	const char *state = getenv("XDG_STATE_HOME"), *home = getenv("HOME");
+
+	if (state && *state)
+		return snprintf(dir, PATH_MAX, "%s/kassay/%s", state, name) < PATH_MAX;
+	return home && snprintf(dir, PATH_MAX, "%s/.local/state/kassay/%s", home, name) < PATH_MAX;
+}
+
 int kt_file_hold_std(struct kt_err *err)
 {
 	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) {

@@ -2,6 +2,8 @@
 #ifndef KASSAY_TEXT_FILE_H
 #define KASSAY_TEXT_FILE_H
 
+#include <limits.h>
+#include <stdbool.h>
 #include <sys/uio.h>
 
 #include "lib/text/err.h"
@@ -35,6 +37,9 @@ int kt_file_create_private(const char *file, int flags);
 /* Makes a directory, and those above it, as far as they are not there, and sees to it that files can be made in it.
  * KT_EFILE, also when a file has its name. On a full disk, err gets KT_ESYS. */
 int kt_file_make_dir(const char *path, struct kt_err *err);
+
+/* A folder of $XDG_STATE_HOME/kassay, which need not exist. False if there is no such place. */
+bool kt_state_dir(char dir[PATH_MAX], const char *name);
 
 /* Occupies those of the descriptors 0, 1 and 2 that the process was started without, so that no file or socket gets one
  * of them and with it what is printed. Reading and writing them fails as before, with EBADF. Returns 0 or

@@ -178,6 +178,26 @@ static bool write_line(const char *file, const json_t *json, size_t flags, mode_
 	return out && fclose(out) == 0 && written;
 }
 
+json_t *kt_json_last_line(FILE *file)
+{
+	json_t *last = NULL;
+
+	for (json_t *line; (line = json_loadf(file, JSON_DISABLE_EOF_CHECK, NULL)); last = line)
+		json_decref(last);
+	return last;
+}
+
+bool kt_json_has_string(const json_t *array, const char *text)
+{
+	const json_t *element;
+	size_t i;
+
+	json_array_foreach (array, i, element)
+		if (json_is_string(element) && strcmp(json_string_value(element), text) == 0)
+			return true;
+	return false;
+}
+
 int kt_json_write(const char *file, const json_t *json, size_t flags, struct kt_err *err)
 {
 	return kt_json_write_mode(file, json, flags, DEFFILEMODE, err);

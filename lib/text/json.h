@@ -57,6 +57,11 @@ void kt_json_fini(struct kt_json *doc);
 int kt_json_write(const char *file, const json_t *json, size_t flags, struct kt_err *err);
 /* The same with the mode of open(). */
 int kt_json_write_mode(const char *file, const json_t *json, size_t flags, mode_t mode, struct kt_err *err);
+/* Returns the last whole document of a file that the kit appends to, new; or NULL. */
+json_t *kt_json_last_line(FILE *file);
+
+/* Whether an element of the array is this string. */
+bool kt_json_has_string(const json_t *array, const char *text);
 
 /* Paths are "$", "$.nodes[0].id", "$.configs["log.dirs"]": a name that is no identifier is a JSON string in
  * brackets. */

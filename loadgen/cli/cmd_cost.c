@@ -251,6 +251,9 @@ static void take_load(struct lg_cost_spec *spec)
 	spec->slice = given.slice > 0 ? given.slice : spec->slice;
 	spec->warm_up_seconds = given.warm_up >= 0 ? given.warm_up : spec->warm_up_seconds;
 	spec->requests.topic = given.topic ? given.topic : spec->requests.topic;
+	spec->requests.may_rename = !spec->requests.topic && spec->workload.name;
+	if (!spec->requests.topic)
+		spec->requests.topic = "cost";
 	spec->requests.shares_topic = given.shares_topic;
 	spec->requests.records = given.batch ? given.batch : spec->requests.records;
 	spec->requests.size = given.size ? given.size : spec->requests.size;

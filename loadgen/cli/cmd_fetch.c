@@ -396,10 +396,12 @@ static int run(struct kt_err *err)
 
 	if (check(err))
 		return KT_EXIT_USAGE;
-	if (lg_cluster_open(&plan, err) || find_ranges(&ranges, &n, err))
-		status = kt_exit_of(err);
-	else
+	if (lg_cluster_open(&plan, err) || find_ranges(&ranges, &n, err)) {
+		lg_blame_signal(err);
+		status = lg_exit_of(err);
+	} else {
 		status = given.engine == LG_WIRE ? run_wire(ranges, n, err) : run_reader(ranges, n, err);
+	}
 	free(ranges);
 	return status;
 }

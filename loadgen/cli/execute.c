@@ -9,6 +9,7 @@
 #include "loadgen/cli/commands.h"
 #include "loadgen/run/report.h"
 #include "loadgen/measure/ticker.h"
+#include "loadgen/workload/clock.h"
 
 static void print_json(const json_t *result, struct kt_err *err)
 {
@@ -65,7 +66,7 @@ int lg_execute(const char *program, struct lg_plan *plan, const struct lg_output
 	}
 	if (lg_plan_divide(plan, &err) || (out && make_place(plan, out, &err)) || lg_run(&run, plan, &opts, &err)) {
 		kt_complain(program, &err);
-		status = kt_exit_of(&err);
+		status = lg_exit_of(&err);
 	} else {
 		lg_report(&run, stdout);
 		status = lg_run_exit(&run);

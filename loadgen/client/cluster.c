@@ -6,6 +6,7 @@
 
 #include "lib/client/login.h"
 #include "lib/client/others.h"
+#include "lib/client/retry.h"
 #include "lib/config/parse.h"
 #include "lib/wire/errors.h"
 #include "loadgen/workload/clock.h"
@@ -172,8 +173,8 @@ static bool is_known(struct kc_cluster *cluster, const char *name, struct kw_are
 	       describe(cluster, name, arena, &(struct kt_err){0});
 }
 
-static int create_topic(struct kc_cluster *cluster, const struct lg_topic *topic, bool *existed, struct kw_arena *arena,
-			struct kt_err *err)
+int lg_cluster_send_creation(struct kc_cluster *cluster, const struct lg_topic *topic, bool *existed,
+			     struct kw_arena *arena, struct kt_err *err)
 {
 	struct kw_CreateTopicsRequest_CreatableTopicConfig *configs =
 		kw_new_array(&kw_CreateTopicsRequest_CreatableTopicConfig_struct, topic->configs.n, arena);
@@ -183,18 +184,9 @@ static int create_topic(struct kc_cluster *cluster, const struct lg_topic *topic
 							       .configs = {configs, topic->configs.n}};
 	struct kw_CreateTopicsRequest request = {.topics = {&wanted, 1}, .timeoutMs = CALL_MS};
 	const struct kw_CreateTopicsResponse *response;
-	struct kc_conn *conn;
 	char why[400];
 	int code;
 
-	*existed = is_known(cluster, topic->name, arena);
-	if (*existed)
-		return 0;
-	if (kc_cluster_any(cluster, soon(), &conn, &(struct kt_err){0}) == 0 &&
-	    kc_version(conn, KW_API_CreateTopics, -1) < 0) {
-		*existed = true;
-		return auto_create_topic(conn, topic->name, arena, err);
-	}
 	if (!configs && topic->configs.n > 0)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	for (int i = 0; i < topic->configs.n; i++) {
@@ -217,6 +209,43 @@ static int create_topic(struct kc_cluster *cluster, const struct lg_topic *topic
 	kw_error_text(code, response->topics.v->errorMessage, why, sizeof why);
 	lg_hide_secrets(why, sizeof why, &topic->configs);
 	return kt_fail(err, KT_EPEER, "cannot create topic %s: %s", topic->name, why);
+}
+
+static int create_topic(struct kc_cluster *cluster, const struct lg_topic *topic, bool *existed, struct kw_arena *arena,
+			struct kt_err *err)
+{
+	struct kc_conn *conn;
+
+	*existed = is_known(cluster, topic->name, arena);
+	if (*existed)
+		return 0;
+	if (kc_cluster_any(cluster, soon(), &conn, &(struct kt_err){0}) == 0 &&
+	    kc_version(conn, KW_API_CreateTopics, -1) < 0) {
+		*existed = true;
+		return auto_create_topic(conn, topic->name, arena, err);
+	}
+	return lg_cluster_send_creation(cluster, topic, existed, arena, err);
+}
+
+static bool is_gone(int code)
+{
+	return code == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
+}
+
+int lg_cluster_delete_topics(struct kc_cluster *cluster, struct kw_str *topics, int32_t n, int64_t deadline,
+			     struct kw_arena *arena, struct kt_err *err)
+{
+	enum { LAST_VERSION_WITH_NAMES = 5 };
+	struct kw_DeleteTopicsRequest body = {.topicNames = {topics, n}, .timeoutMs = LG_ADMIN_MS};
+	struct kc_request request = {.api = KW_API_DeleteTopics,
+				     .max_version = LAST_VERSION_WITH_NAMES,
+				     .body = &body,
+				     .ignores = is_gone,
+				     .retry_until = deadline};
+	const void *response = lg_call_controller(cluster, request, arena, err);
+	int code = response ? kc_first_error_but(request.api, response, is_gone) : KW_ERR_NONE;
+
+	return code ? lg_rejected("DeleteTopics", code, KW_NULL_STR, err) : err->code;
 }
 
 #define DIFFERS "topic %s exists, and loadgen does not change it: "

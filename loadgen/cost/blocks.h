@@ -23,6 +23,7 @@ struct lg_requests {
 	struct lg_shape shape;       /* keys, headers and payloads */
 	const struct kc_login *login;
 	bool shares_topic;           /* others' groups may use it */
+	bool may_rename;             /* the user has not named it, so a temporary one stands in if it does not exist */
 };
 
 struct lg_traffic;

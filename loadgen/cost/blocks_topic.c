@@ -1,17 +1,15 @@
 /* The topic of the blocks: what is written to it is deleted, so it must have no records of anybody else. */
 #include <stdlib.h>
-#include <inttypes.h>
 #include <sys/param.h>
 
 #include "kw_messages.h"
+#include "lib/client/lease/run_name.h"
 #include "lib/wire/errors.h"
 #include "loadgen/cost/blocks.h"
 #include "loadgen/workload/clock.h"
 #include "loadgen/client/admin.h"
 #include "loadgen/client/cluster.h"
 #include "loadgen/client/dial.h"
-
-enum { REPLICAS = 3 };   /* of a new topic, if the cluster has so many brokers */
 
 static int64_t soon(void)
 {
@@ -66,7 +64,7 @@ static int copy_topic(struct lg_blocks *blocks, const struct lg_blocks *model,
 	return copy_configs(blocks, topic, model, err);
 }
 
-static int make_topic(struct lg_blocks *blocks, const struct lg_blocks *twin, struct kt_err *err)
+static int make_topic(struct lg_blocks *blocks, const struct lg_blocks *twin, bool is_temporary, struct kt_err *err)
 {
 	struct kw_CreateTopicsRequest_CreatableTopic topic = {
 		.name = kw_str(blocks->topic), .numPartitions = blocks->requests->partitions,
@@ -76,7 +74,7 @@ static int make_topic(struct lg_blocks *blocks, const struct lg_blocks *twin, st
 	const struct kc_node *nodes;
 	struct kc_conn *conn;
 
-	topic.replicationFactor = (int16_t)MIN(kc_cluster_nodes(blocks->cluster, &nodes), (size_t)REPLICAS);
+	topic.replicationFactor = (int16_t)lg_default_replication_factor((int)kc_cluster_nodes(blocks->cluster, &nodes));
 	if (twin) {
 		copy_topic(blocks, twin, &topic, err);
 	} else if (topic.replicationFactor > 1 && topic.numPartitions > 1) {
@@ -93,7 +91,7 @@ static int make_topic(struct lg_blocks *blocks, const struct lg_blocks *twin, st
 	if (response->topics.v->errorCode && (twin || response->topics.v->errorCode != KW_ERR_TOPIC_ALREADY_EXISTS))
 		return lg_rejected("CreateTopics", response->topics.v->errorCode, response->topics.v->errorMessage,
 				   err);
-	blocks->temporary = twin;
+	blocks->temporary = is_temporary;
 	return 0;
 }
 
@@ -171,19 +169,33 @@ static int find_replicas(struct lg_blocks *blocks, struct kt_err *err)
 		       blocks->topic, blocks->requests->partitions);
 }
 
+static bool is_missing(struct lg_blocks *blocks, const char *topic)
+{
+	const struct kw_MetadataResponse *metadata =
+		kc_cluster_metadata(blocks->cluster, topic, soon(), &blocks->arena, &(struct kt_err){0});
+
+	return metadata && metadata->topics.n == 1 && metadata->topics.v->errorCode == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
+}
+
+/* Two clusters get the same name, by which they are found to be one. */
 int lg_blocks_take_topic(struct lg_blocks *blocks, const struct lg_blocks *twin, struct kt_err *err)
 {
-	if (twin)
-		snprintf(blocks->topic, sizeof blocks->topic, "%.200s-a-%08" PRIx32, twin->topic, (uint32_t)lg_wall());
+	const struct lg_requests *requests = blocks->requests;
+	bool is_temporary = twin || (requests->may_rename && is_missing(blocks, requests->topic));
+	char prefix[KC_TOPIC_NAME_SIZE], run_name[KC_RUN_NAME_SIZE];
+
+	if (is_temporary)
+		snprintf(blocks->topic, sizeof blocks->topic, "%.230s%s-%c", kc_load_prefix(prefix, requests->topic),
+			 kc_run_name_of(run_name, kc_first_run_number()), twin ? 'a' : 'b');
 	else
-		snprintf(blocks->topic, sizeof blocks->topic, "%s", blocks->requests->topic);
+		snprintf(blocks->topic, sizeof blocks->topic, "%s", requests->topic);
 	blocks->partitions = calloc((size_t)blocks->requests->partitions, sizeof *blocks->partitions);
 	if (!blocks->partitions)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
-	if (make_topic(blocks, twin, err) == 0 &&
+	if (make_topic(blocks, twin, is_temporary, err) == 0 &&
 	    kc_cluster_leader(blocks->cluster, blocks->topic, 0, soon(), soon(), &blocks->conn, err) == 0 &&
 	    find_empty(blocks, 0, err) == 0 && find_replicas(blocks, err) == 0 &&
-	    lg_blocks_check_empty(blocks, err) == 0 && !twin && !blocks->requests->shares_topic)
+	    lg_blocks_check_empty(blocks, err) == 0 && !is_temporary && !requests->shares_topic)
 		lg_cluster_check_topic(blocks->cluster, blocks->topic, err);
 	return err->code;
 }
@@ -243,22 +255,6 @@ int lg_blocks_trim(struct lg_blocks *blocks, struct kt_err *err)
 	return delete_records(blocks, &topic, 1, blocks->requests->partitions, offsets, err);
 }
 
-static int delete_topics(struct lg_blocks *blocks, struct kw_str *topics, int32_t n, struct kt_err *err)
-{
-	enum { LAST_VERSION_WITH_NAMES = 5 };
-	struct kw_DeleteTopicsRequest request = {.topicNames = {topics, n}, .timeoutMs = LG_BLOCK_MS};
-	const struct kw_DeleteTopicsResponse *response =
-		lg_call(blocks->conn, KW_API_DeleteTopics, LAST_VERSION_WITH_NAMES, &request, &blocks->arena, err);
-
-	for (int32_t i = 0; response && i < response->responses.n; i++) {
-		int code = response->responses.v[i].errorCode;
-
-		if (code && code != KW_ERR_UNKNOWN_TOPIC_OR_PARTITION)
-			return lg_rejected("DeleteTopics", code, response->responses.v[i].name, err);
-	}
-	return err->code;
-}
-
 int lg_blocks_redial(struct lg_blocks *blocks, int32_t broker, int64_t deadline, struct kt_err *err)
 {
 	kc_cluster_drop(blocks->cluster, blocks->conn);
@@ -286,5 +282,7 @@ int lg_blocks_clear(struct lg_blocks *blocks, int64_t deadline, struct kt_err *e
 
 	if ((!blocks->temporary && !blocks->written) || lg_blocks_redial(blocks, -1, deadline, err))
 		return err->code;
-	return blocks->temporary ? delete_topics(blocks, &topic, 1, err) : lg_blocks_trim(blocks, err);
+	if (blocks->temporary)
+		return lg_cluster_delete_topics(blocks->cluster, &topic, 1, soon(), &blocks->arena, err);
+	return lg_blocks_trim(blocks, err);
 }

@@ -17,10 +17,10 @@ static int compare(struct lg_ruler *ruler, const struct lg_variant *a, const str
 		   struct kt_err *err)
 {
 	lg_progress_say(&ruler->progress, "setting up the clients and both variants");
-	if (lg_ruler_meet(ruler, (const struct lg_variant *const[]){a, b}, err) == 0 &&
-	    lg_check_changed_observers(ruler, err) == 0)
+	if (lg_ruler_meet(ruler, (const struct lg_variant *const[]){a, b}, err))
+		lg_blame_signal(err);
+	else if (lg_check_changed_observers(ruler, err) == 0)
 		lg_compare_under_load(ruler, &cost->v[cost->n++], cost, err);
-	cost->cannot_tell = lg_stopped();
 	return err->code;
 }
 
@@ -211,6 +211,9 @@ int lg_cost_run(const struct lg_cost_spec *spec, const struct lg_cost_target *ta
 	*cost = (struct lg_cost){.why = "", .notes = json_array()};
 	if (lg_ruler_open(&ruler, spec, target, err) == 0)
 		measure(spec, &ruler, cost, err);
+	else
+		lg_blame_signal(err);
+	cost->cannot_tell = lg_stopped();
 	if (ruler.unverified_pid)
 		check_unverified_pid(&ruler, cost, err);
 	lg_ruler_close(&ruler, err);

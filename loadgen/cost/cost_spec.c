@@ -11,7 +11,7 @@ static const char *const modes[] = {"inline", "queued", NULL};
 void lg_cost_spec_init(struct lg_cost_spec *spec)
 {
 	*spec = (struct lg_cost_spec){
-		.requests = {.topic = "cost", .partitions = 1, .records = 1, .size = 100, .acks = 1},
+		.requests = {.partitions = 1, .records = 1, .size = 100, .acks = 1},
 		.seed = 1, .margin = -1, .dose_mode = modes[0],
 		.connections = 4, .rounds = 16, .window = 1, .slice = 0.02, .warm_up_seconds = -1,
 	};

@@ -420,6 +420,22 @@ static int open_b(struct lg_ruler *ruler, struct kt_err *err)
 		       target->a, target->b);
 }
 
+/* The brokers of --change are the measurement's own. */
+static void take_lease(struct lg_ruler *ruler, int which, const char *bootstrap)
+{
+	const struct lg_cost_spec *spec = ruler->spec;
+	const struct lg_cost_target *target = ruler->target;
+	bool has_own_topics = spec->workload.name || (!target->b && target->what == LG_SWITCH_VALIDATOR);
+
+	if (target->start.number == 0)
+		lg_lease_take(&ruler->leases[which],
+			      (struct lg_lease_spec){.program = "loadgen cost",
+						     .bootstrap = bootstrap,
+						     .login = spec->requests.login,
+						     .is_exclusive = !target->b && target->what == LG_SWITCH_OBSERVER,
+						     .base = has_own_topics ? spec->requests.topic : NULL});
+}
+
 static int open_two(struct lg_ruler *ruler, struct kt_err *err)
 {
 	const struct lg_requests *requests = &ruler->spec->requests;
@@ -428,6 +444,8 @@ static int open_two(struct lg_ruler *ruler, struct kt_err *err)
 	ruler->sides[LG_B].blocks = &ruler->blocks[1];
 	ruler->sides[LG_B].brokers = &ruler->brokers[1];
 	ruler->has_cpu = target->pid_a > 0 && target->pid_b > 0;
+	take_lease(ruler, LG_A, target->a);
+	take_lease(ruler, LG_B, target->b);
 	if (lg_blocks_open(&ruler->blocks[0], requests, target->a, NULL, err) || lg_blocks_send(ruler->blocks, err))
 		return err->code;
 	if (open_b(ruler, err) || open_side(ruler, LG_A, err))
@@ -462,7 +480,10 @@ static int open_one(struct lg_ruler *ruler, struct kt_err *err)
 
 	ruler->switcher = (struct lg_switcher){.target = ruler->target, .brokers = ruler->brokers,
 					       .blocks = ruler->blocks, .command_config = spec->command_config};
-	if (open_cluster(ruler, err) || lg_blocks_open(ruler->blocks, &spec->requests, spec->bootstrap, NULL, err) ||
+	if (open_cluster(ruler, err))
+		return err->code;
+	take_lease(ruler, LG_A, spec->bootstrap);
+	if (lg_blocks_open(ruler->blocks, &spec->requests, spec->bootstrap, NULL, err) ||
 	    lg_switcher_save(&ruler->switcher, &spec->b, err))
 		return err->code;
 	lg_print_restore_commands(&ruler->switcher, stderr);
@@ -512,7 +533,8 @@ static void add_leftover(struct kt_err *err, const char *text)
 	kt_clean(err->text);
 }
 
-static void close_traffic(struct lg_traffic *traffic, int64_t deadline, struct kt_err *err)
+/* Returns whether something is left. */
+static bool close_traffic(struct lg_traffic *traffic, int64_t deadline, struct kt_err *err)
 {
 	struct kt_err why = {0};
 	char text[sizeof why.text];
@@ -523,12 +545,14 @@ static void close_traffic(struct lg_traffic *traffic, int64_t deadline, struct k
 		add_leftover(err, text);
 	}
 	lg_traffic_free(traffic);
+	return why.code != KT_OK;
 }
 
 void lg_ruler_close(struct lg_ruler *ruler, struct kt_err *err)
 {
 	int64_t deadline = kc_now_ms() + RESTART_MS;
 	bool is_disposable = ruler->target->start.number > 0;   /* the brokers are about to be stopped */
+	bool has_leftovers = false;
 	struct kt_err why = {0};
 	char text[sizeof why.text];
 
@@ -542,18 +566,21 @@ void lg_ruler_close(struct lg_ruler *ruler, struct kt_err *err)
 			lg_traffic_free(blocks->traffic);
 			continue;
 		}
-		close_traffic(blocks->traffic, deadline, err);
+		has_leftovers |= close_traffic(blocks->traffic, deadline, err);
 		kt_err_init(&why);
 		if (lg_blocks_clear(blocks, deadline, &why) == 0)
 			continue;
+		has_leftovers |= blocks->temporary;
 		snprintf(text, sizeof text, "cannot delete %stopic \"%s\": %.60s",
 			 blocks->temporary ? "" : "the records of ", blocks->topic, why.text);
 		add_leftover(err, text);
 	}
-	lg_blocks_fini(&ruler->blocks[0]);
-	lg_blocks_fini(&ruler->blocks[1]);
-	lg_brokers_close(&ruler->brokers[0]);
-	lg_brokers_close(&ruler->brokers[1]);
+	for (int i = 0; i < 2; i++) {
+		ruler->leases[i].has_leftovers = has_leftovers;
+		lg_lease_release(&ruler->leases[i]);
+		lg_blocks_fini(&ruler->blocks[i]);
+		lg_brokers_close(&ruler->brokers[i]);
+	}
 	kw_arena_fini(&ruler->arena);
 	if (ruler->claim >= 0)
 		close(ruler->claim);

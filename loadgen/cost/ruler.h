@@ -3,6 +3,7 @@
 #ifndef KASSAY_LOADGEN_RULER_H
 #define KASSAY_LOADGEN_RULER_H
 
+#include "loadgen/client/lease.h"
 #include "loadgen/cost/cost.h"
 #include "loadgen/cost/meter.h"
 #include "loadgen/cost/progress.h"
@@ -36,6 +37,7 @@ struct lg_ruler {
 	bool has_cpu;
 	int roles;                     /* in a round; several starts show the noise without a control */
 	bool unverified_pid;           /* the user gave it, and the broker does not report its identity */
+	struct lg_lease leases[2];   /* of the clusters */
 	int claim;                     /* of lg_cost_claim(), or -1 */
 	struct lg_switcher switcher;
 	struct lg_in_force now;        /* what the last switch brought */

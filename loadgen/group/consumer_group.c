@@ -1,9 +1,9 @@
 /* The supervisor of a group. Changes follow in turn: an additional member joins, one leaves, one is killed and
  * replaced, one freezes. The next change waits until the group has recovered from the last, so that a long pause is
  * always the broker's. */
+#include "lib/client/lease/run_name.h"
 #include "loadgen/group/consumer_group.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -37,13 +37,14 @@ int lg_consumer_group_new(const struct lg_load *load, enum lg_group_role role, c
 	struct lg_consumer_group *group = *out = calloc(1, sizeof *group);
 	const struct lg_plan *plan = load->plan;
 	struct kc_conn *conn = NULL;
+	char name[KC_TOPIC_NAME_SIZE];
 
 	if (!group)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	group->load = load;
 	group->role = role;
 	group->spec = &load->phase->groups[role];
-	snprintf(group->id, sizeof group->id, "%s-%016" PRIx64 "-%s", group->spec->id, lg_consumer_group_tag(group),
+	snprintf(group->id, sizeof group->id, "%.240s-%s", kc_load_name_new(name, group->spec->id),
 		 lg_group_role_names[role]);
 	if (lg_history_init(&group->history, load->phase->topic, before, load->npartitions, err) == 0 &&
 	    lg_dial(lg_plan_brokers(plan), &plan->login, kc_now_ms() + LG_ADMIN_MS, &conn, err) == 0 &&

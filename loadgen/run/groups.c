@@ -103,9 +103,10 @@ void lg_groups_check(struct lg_run *run)
 				lg_run_doubt(run, "cannot verify the \"%s\" consumers of phase %s: %s",
 					     lg_group_role_names[role], phase->name, err.text);
 			kt_err_init(&err);
-			if (lg_consumer_group_delete(group, &err))
-				lg_printf(stderr, "loadgen: warning: cannot delete group %s: %s\n", group->id,
-					  err.text);
+			if (lg_consumer_group_delete(group, &err) == 0)
+				continue;
+			lg_printf(stderr, "loadgen: warning: cannot delete group %s: %s\n", group->id, err.text);
+			run->lease.has_leftovers = true;
 		}
 	}
 }

@@ -8,6 +8,7 @@
 #include "lib/text/opt.h"
 #include "loadgen/workload/clock.h"
 #include "loadgen/client/cluster.h"
+#include "loadgen/client/dial.h"
 #include "loadgen/client/fallback.h"
 #include "loadgen/engine/random_readers.h"
 #include "loadgen/measure/ticker.h"
@@ -316,6 +317,43 @@ static int run_phases(struct lg_run *run, const struct lg_run_opts *opts, struct
 	return 0;
 }
 
+static bool changes_cluster(const struct lg_step *step)
+{
+	switch (step->action) {
+	case LG_STEP_AWAIT:
+	case LG_STEP_MOVE:
+	case LG_STEP_ELECT:
+		return false;
+	case LG_STEP_CONFIG:
+		return step->resource_type != LG_RESOURCE_TOPIC && !step->validate_only;
+	case LG_STEP_EXEC:
+		return step->node >= 0;
+	default:
+		return true;
+	}
+}
+
+/* A load that only writes to the user's topics needs none. */
+static void take_lease(struct lg_run *run)
+{
+	const struct lg_plan *plan = run->plan;
+	struct lg_lease_spec spec = {.program = "loadgen", .bootstrap = lg_plan_brokers(plan), .login = &plan->login};
+	bool has_groups = false;
+
+	for (int i = 0; run->steps && i < plan->nsteps; i++)
+		spec.is_exclusive |= changes_cluster(&plan->steps[i]);
+	for (const struct lg_phase *phase = plan->phases; phase < plan->phases + plan->nphases; phase++) {
+		has_groups |= phase->groups[LG_CONSUME].members > 0 || phase->groups[LG_COPY].members > 0;
+		if (!phase->workload)
+			continue;
+		spec.base = LG_CLIENT_ID;
+		spec.replication_factor = phase->workload->replication_factor;
+		spec.configs = phase->topic_configs;
+	}
+	if (spec.base || has_groups || spec.is_exclusive)
+		lg_lease_take(&run->lease, spec);
+}
+
 int lg_run(struct lg_run *run, struct lg_plan *plan, const struct lg_run_opts *opts, struct kt_err *err)
 {
 	uint64_t seed = (uint64_t)lg_wall();
@@ -334,17 +372,19 @@ int lg_run(struct lg_run *run, struct lg_plan *plan, const struct lg_run_opts *o
 		rc = lg_steps_new(plan, opts->tell_steps ? stdout : NULL, &run->steps, err);
 	if (rc == 0)
 		rc = prepare_topics(run, err);
-	if (rc == 0)
+	if (rc == 0) {
+		take_lease(run);
 		rc = prepare_phases(run, plan, err);
+	}
 	if (rc == 0)
 		rc = start_reader(run, consumer, err);
-	if (rc == 0)
-		rc = run_phases(run, opts, err);
+	rc = rc ? lg_blame_signal(err) : run_phases(run, opts, err);
 	if (rc == 0 && run->reader)
 		verify(run);
 	if (rc == 0)
 		lg_evidence_check_phases(run);
 	lg_workloads_clear(run);
+	lg_lease_release(&run->lease);
 	run->seconds = (double)(lg_now() - begin) / 1e9;
 	return rc;
 }

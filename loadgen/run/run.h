@@ -3,6 +3,7 @@
 #define KASSAY_LOADGEN_RUN_H
 
 #include "loadgen/client/cluster.h"
+#include "loadgen/client/lease.h"
 #include "loadgen/measure/load.h"
 #include "loadgen/engine/reader.h"
 #include "loadgen/run/steps.h"
@@ -74,6 +75,7 @@ struct lg_run {
 	struct lg_run_topic *topics; /* those of workloads come last */
 	struct lg_run_phase *phases; /* plan->nphases of them */
 	struct lg_steps *steps;
+	struct lg_lease lease;
 	json_t *levels_before, *levels_after;   /* of lg_upgrade_levels(), or NULL */
 	struct lg_reader *reader;    /* NULL without verification */
 	bool verified;               /* the final read saw every partition to its end */

@@ -1,18 +1,15 @@
 /* The life of a workload's traffic: creates its topics, and deletes its records and topics. */
-#include <inttypes.h>
 #include <stdlib.h>
 #include <sys/param.h>
-#include <unistd.h>
 
+#include "lib/client/lease/run_name.h"
 #include "lib/client/retry.h"
 #include "lib/wire/errors.h"
 #include "loadgen/client/admin.h"
 #include "loadgen/client/cluster.h"
 #include "loadgen/client/dial.h"
 #include "loadgen/traffic/internal.h"
-#include "loadgen/workload/clock.h"
 
-enum { DEFAULT_REPLICAS = 3, DELETE_TOPICS_BY_NAME = 5 };
 /* Kafka's controller accepts 10,000 metadata records for one request. */
 enum { PARTITIONS_PER_REQUEST = 2000 };
 
@@ -142,7 +139,7 @@ static int set_up_topics(struct lg_traffic *traffic, struct kt_err *err)
 	int brokers = traffic->roles.nbrokers;
 
 	traffic->replication_factor =
-		workload->replication_factor ? workload->replication_factor : MIN(DEFAULT_REPLICAS, brokers);
+		workload->replication_factor ? workload->replication_factor : lg_default_replication_factor(brokers);
 	if (traffic->replication_factor > brokers)
 		return kt_fail(err, KT_EUSAGE,
 			       "the workload's \"replicationFactor\" is %d, but the cluster has %d broker%s; lower it",
@@ -163,8 +160,7 @@ static int name_topics(struct lg_traffic *traffic, struct kt_err *err)
 	struct kw_arena *arena = &traffic->arena;
 
 	/* The names of A's and B's topics have the same length. */
-	snprintf(traffic->prefix, sizeof traffic->prefix, "%.200s-%08" PRIx32, traffic->spec.name,
-		 (uint32_t)lg_mix((uint64_t)lg_wall(), (uint64_t)getpid(), 0));
+	kc_load_name_new(traffic->prefix, traffic->spec.name);
 	traffic->topics = kw_alloc(arena, topics * sizeof *traffic->topics);
 	traffic->topic_checksums = kw_alloc(arena, topics * sizeof *traffic->topic_checksums);
 	traffic->ends = kw_alloc(arena, slots * sizeof *traffic->ends);
@@ -255,33 +251,15 @@ int lg_traffic_trim(struct lg_traffic *traffic, int64_t bytes, struct kt_err *er
 	return err->code;
 }
 
-static bool is_gone(int code)
-{
-	return code == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
-}
-
-static int delete_topics(struct lg_traffic *traffic, int64_t deadline, struct kt_err *err)
-{
-	struct kw_DeleteTopicsRequest body = {.topicNames = {traffic->topics, traffic->workload->topics},
-					      .timeoutMs = LG_ADMIN_MS};
-	struct kc_request request = {.api = KW_API_DeleteTopics,
-				     .max_version = DELETE_TOPICS_BY_NAME,
-				     .body = &body,
-				     .ignores = is_gone,
-				     .retry_until = deadline};
-	const void *response = lg_call_controller(traffic->cluster, request, &traffic->scratch, err);
-	int code = response ? kc_first_error_but(request.api, response, is_gone) : KW_ERR_NONE;
-
-	return code ? lg_rejected("DeleteTopics", code, KW_NULL_STR, err) : err->code;
-}
-
 int lg_traffic_clear(struct lg_traffic *traffic, int64_t deadline, struct kt_err *err)
 {
 	if (!traffic->has_topics)
 		return 0;
 	lg_groups_stop(traffic);
 	lg_traffic_abort_transactions(traffic, deadline);
-	if (delete_topics(traffic, deadline, err) && err->code != KT_EPEER)
+	if (lg_cluster_delete_topics(traffic->cluster, traffic->topics, traffic->workload->topics, deadline,
+				     &traffic->scratch, err) &&
+	    err->code != KT_EPEER)
 		return err->code;
 	if (err->code)
 		lg_traffic_trim(traffic, 0, &(struct kt_err){0});

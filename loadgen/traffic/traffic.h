@@ -5,6 +5,7 @@
 #ifndef KASSAY_LOADGEN_TRAFFIC_H
 #define KASSAY_LOADGEN_TRAFFIC_H
 
+#include "lib/client/lease/run_name.h"
 #include "loadgen/measure/load.h"
 #include "loadgen/traffic/health.h"
 #include "loadgen/traffic/roles.h"
@@ -114,7 +115,7 @@ struct lg_traffic {
 	struct lg_feed feed;
 	struct lg_traffic_spec spec;
 	const struct lg_workload *workload;
-	char prefix[224];      /* of topic names and group ids */
+	char prefix[KC_TOPIC_NAME_SIZE]; /* of topic names and group ids */
 	struct kw_str *topics; /* PREFIX-0, PREFIX-1, ... */
 	int replication_factor;
 	struct lg_roles roles;

@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "lib/client/wait.h"
+#include "lib/text/opt.h"
 
 static atomic_bool stopped, is_patient;
 
@@ -96,4 +97,17 @@ void lg_stop_on_signals(void)
 bool lg_stopped(void)
 {
 	return atomic_load(&stopped);
+}
+
+int lg_blame_signal(struct kt_err *err)
+{
+	if (!lg_stopped() || kt_exit_of(err) != KT_EXIT_ENGINE)
+		return err->code;
+	kt_err_init(err);
+	return kt_fail(err, KT_ETIMEOUT, "stopped during the set-up");
+}
+
+int lg_exit_of(const struct kt_err *err)
+{
+	return lg_stopped() && err->code == KT_ETIMEOUT ? KT_EXIT_INCOMPLETE : kt_exit_of(err);
 }

@@ -5,6 +5,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "lib/text/err.h"
+
 #define LG_MS INT64_C(1000000)
 #define LG_SECOND INT64_C(1000000000)
 
@@ -29,5 +31,10 @@ void lg_let_second_signal_kill(bool kills);
 /* A signal also shortens all waits for brokers (kc_hurry()), except in a command that must restore their configs. */
 void lg_keep_waiting_after_signals(void);
 bool lg_stopped(void);
+/* A signal cuts the waits of a set-up short, which then looks like the broker's failure. After a signal, this replaces
+ * such an error by KT_ETIMEOUT, "stopped". Returns err->code. */
+int lg_blame_signal(struct kt_err *err);
+/* kt_exit_of(), but 4 for that error. */
+int lg_exit_of(const struct kt_err *err);
 
 #endif

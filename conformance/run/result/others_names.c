@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "conformance/base/member.h"
-#include "conformance/base/run_name.h"
+#include "lib/client/lease/run_name.h"
 #include "conformance/base/vars.h"
 #include "lib/text/secret.h"
 
@@ -43,7 +43,7 @@ static bool find_names(const struct search *search, json_t *request, json_t *jso
 		if (!name)
 			found |= find_names(search, request, child, key);
 		else if (is_name && *name && !cf_flag(json, "isInternal") && strncmp(name, "__", 2) != 0 &&
-			 !cf_created_by_run(name, search->prefix) && !cf_mentions(request, name))
+			 !kc_created_by_run(name, search->prefix) && !cf_mentions(request, name))
 			found |= json_object_set_new(search->names, name, json_true()) == 0;
 	}
 	return found;

@@ -227,7 +227,7 @@ static bool is_in_run(const struct cf_target *target, int client)
 /* A broker that is down shows nothing about the client. */
 static void read_clean_topic(struct cf_readers *readers, struct cf_run *run, struct clean_read *clean)
 {
-	char name[CF_TOPIC_NAME_SIZE], error[CF_CONSUMER_ERROR_SIZE], batch[CF_SHAPE_TEXT_SIZE];
+	char name[KC_TOPIC_NAME_SIZE], error[CF_CONSUMER_ERROR_SIZE], batch[CF_SHAPE_TEXT_SIZE];
 	bool is_plain = !clean->shape.codec && !clean->shape.size;
 
 	snprintf(name, sizeof name, "%s-clean-%d", json_string_value(run->session.prefix), readers->clean_topics++);

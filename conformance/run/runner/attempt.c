@@ -232,7 +232,7 @@ static void run_case(const struct cf_attempt_spec *spec, int pass, struct cf_tra
 {
 	const struct cf_runner *runner = spec->runner;
 	const struct cf_item *item = item_of(spec);
-	char name[CF_RUN_NAME_SIZE + 50];
+	char name[KC_RUN_NAME_SIZE + 50];
 	struct cf_run run;
 
 	snprintf(name, sizeof name,

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "conformance/base/run_name.h"
+#include "lib/client/lease/run_name.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/runner/crash.h"
 #include "conformance/run/session/creation.h"
@@ -130,12 +130,12 @@ static bool has_other_partitions(struct cf_session *session, const char *name)
 static int calibrate_once(struct cf_target *target, int *failed_api, struct kt_err *err)
 {
 	json_t *spec = json_pack("{s:i, s:b}", "partitions", SCRATCH_PARTITIONS, "orFewer", true);
-	char name[CF_RUN_NAME_SIZE], failure[500] = "";
+	char name[KC_RUN_NAME_SIZE], failure[500] = "";
 	struct kt_err unswept = {0};
 	struct cf_session session;
 	struct cf_undo undo;
 
-	cf_run_name_new(name);
+	kc_run_name_new(name);
 	cf_session_init(&session, target, name, 0);
 	cf_undo_init(&undo, &session);
 	const char *topic = CF_TOPIC_NAME(target, cf_text(session.vars, "run"));

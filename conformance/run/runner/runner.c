@@ -39,7 +39,7 @@ static bool watches_peers(const struct cf_runner *runner)
 
 json_t *cf_runner_run(struct cf_runner *runner)
 {
-	cf_run_name_new(runner->name);
+	kc_run_name_new(runner->name);
 	for (size_t i = 0; i < runner->items.n; i++)
 		runner->items.v[i].has_ended = runner->items.v[i].is_reported = false;
 	if (watches_peers(runner))

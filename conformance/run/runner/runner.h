@@ -6,7 +6,7 @@
 #include <stdatomic.h>
 #include <string.h>
 
-#include "conformance/base/run_name.h"
+#include "lib/client/lease/run_name.h"
 #include "conformance/run/result/result.h"
 #include "conformance/run/runner/attempt_result.h"
 #include "conformance/run/runner/instance.h"
@@ -71,6 +71,9 @@ bool cf_names_family(const struct cf_selection *selection, const char *family);
 /* Whether the case, or every selected one, needs --cluster-wide, which was not given. */
 bool cf_case_lacks_permission(const struct cf_case *cas, const struct cf_target *target);
 bool cf_items_lack_permission(const struct cf_items *items, const struct cf_target *target);
+/* Whether the case, or a selected one that can run, changes cluster-wide state or stops a broker. */
+bool cf_case_needs_cluster(const struct cf_case *cas, const struct cf_target *target);
+bool cf_items_need_cluster(const struct cf_items *items, const struct cf_target *target);
 
 /* Is told of every row in order, as soon as it and those before it are there. A row that awaits a repeat comes
  * later. Called from the thread of cf_runner_run(). */
@@ -99,7 +102,7 @@ struct cf_runner {
 	bool repeats_passes;                 /* every item has passed in a baseline */
 	bool unordered;                      /* on_row does not wait for earlier rows */
 	bool supervised;                     /* handle a lost target; stop if the sanity case cannot run */
-	char name[CF_RUN_NAME_SIZE];         /* out: of this run, in the names of its topics */
+	char name[KC_RUN_NAME_SIZE];         /* out: of this run, in the names of its topics */
 	int crashes;                         /* out: how often the target was lost */
 	bool is_exhausted;                   /* out: it stopped for lack of memory or threads */
 	char stopped[2400];                  /* out: why a supervised run stopped, or "" */

@@ -393,6 +393,27 @@ bool cf_items_lack_permission(const struct cf_items *items, const struct cf_targ
 	return lacks;
 }
 
+/* The guard lets only the cases with that footprint write to the cluster. A bounce of a launcher's command stops only the
+ * run's own broker or proxy. */
+bool cf_case_needs_cluster(const struct cf_case *cas, const struct cf_target *target)
+{
+	bool stops_broker = (cas->bounces[CF_BOUNCE_STOP] || cas->bounces[CF_BOUNCE_KILL]) && !target->profile->launcher;
+
+	return target->cluster_wide &&
+	       (stops_broker || cf_case_footprint(cas) == CF_WHOLE_CLUSTER || cf_case_tries_shared_configs(cas));
+}
+
+bool cf_items_need_cluster(const struct cf_items *items, const struct cf_target *target)
+{
+	struct cf_judgement why_not;
+
+	for (const struct cf_item *item = items->v; item < items->v + items->n; item++)
+		if (!item->disabled && cf_case_needs_cluster(item->instance.cas, target) &&
+		    cf_instance_can_run(&item->instance, target, &why_not))
+			return true;
+	return false;
+}
+
 bool cf_names_family(const struct cf_selection *selection, const char *family)
 {
 	for (size_t i = 0; i < selection->only->n; i++)

@@ -3,7 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "conformance/base/run_name.h"
+#include "lib/client/lease/run_name.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/session/acls.h"
 #include "conformance/run/session/reads.h"
@@ -167,14 +167,14 @@ bool cf_unprivileged_is_used(const struct cf_items *items)
 
 const char *cf_unprivileged_check(struct cf_target *target)
 {
-	char name[CF_RUN_NAME_SIZE];
+	char name[KC_RUN_NAME_SIZE];
 	const char *reason;
 	struct cf_session session;
 	struct cf_undo undo;
 
 	if (!target->can[CF_CAN_UNPRIVILEGED].present)
 		return NULL;
-	cf_run_name_new(name);
+	kc_run_name_new(name);
 	cf_session_init(&session, target, name, 0);
 	cf_undo_init(&undo, &session);
 	reason = check(target, &undo);

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "conformance/base/run_name.h"
+#include "lib/client/lease/run_name.h"
 #include "conformance/target/resend.h"
 #include "lib/wire/errors.h"
 
@@ -87,7 +87,7 @@ json_t *cf_acls_find(const struct cf_target *target, struct kt_err *err)
 	else if (rejection && rejection != KW_ERR_SECURITY_DISABLED)
 		kt_fail(err, KT_EPEER, "DescribeAcls returned %s", kw_error_name(rejection));
 	json_array_foreach (all, i, acl)
-		if (cf_created_by_run(cf_text(acl, "resourceName"), target->profile->topicPrefix))
+		if (kc_created_by_run(cf_text(acl, "resourceName"), target->profile->topicPrefix))
 			json_array_append(found, acl);
 	json_decref(all);
 	cf_link_close(&link);

@@ -5,7 +5,7 @@
 
 #include "conformance/base/notice.h"
 #include "conformance/base/protocol.h"
-#include "conformance/base/run_name.h"
+#include "lib/client/lease/run_name.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/session/leftovers.h"
 #include "conformance/target/new_topic.h"
@@ -51,7 +51,7 @@ bool cf_lacks_results(int api, json_t *response)
 struct trials {
 	struct cf_target *target;
 	struct cf_link link;
-	char run_name[CF_RUN_NAME_SIZE];
+	char run_name[KC_RUN_NAME_SIZE];
 	int count;
 	bool keeps_topics;		 /* until the final sweep */
 	char error_text[CF_DENIAL_SIZE]; /* of the last response */
@@ -171,7 +171,7 @@ void cf_creation_learn(struct cf_target *target, struct cf_profile *profile)
 {
 	struct trials trials = {.target = target, .link = cf_target_patient_broker(target)};
 
-	cf_run_name_new(trials.run_name);
+	kc_run_name_new(trials.run_name);
 	/* A deletion may hang a young broker. That must not happen before the set-up knows that it creates topics. */
 	trials.keeps_topics = target->is_own;
 	if (trials.keeps_topics)
@@ -185,7 +185,7 @@ int cf_creation_try(struct cf_target *target, struct cf_new_topic topic, char wh
 {
 	struct trials trials = {.target = target, .link = cf_target_patient_broker(target)};
 
-	cf_run_name_new(trials.run_name);
+	kc_run_name_new(trials.run_name);
 	int error = denial_of(&trials, topic);
 
 	memcpy(why, trials.error_text, CF_DENIAL_SIZE);

@@ -11,21 +11,12 @@
 #include "conformance/run/session/restore_points.h"
 #include "lib/text/file.h"
 
-bool cf_state_dir(char dir[PATH_MAX], const char *name)
-{
-	const char *state = getenv("XDG_STATE_HOME"), *home = getenv("HOME");
-
-	if (state && *state)
-		return cf_path(dir, PATH_MAX, "%s/kassay/%s", state, name);
-	return home && cf_path(dir, PATH_MAX, "%s/.local/state/kassay/%s", home, name);
-}
-
 static bool journal_path(const struct cf_session *session, char path[PATH_MAX])
 {
 	struct kt_err err = {0};
 	char dir[PATH_MAX];
 
-	return cf_state_dir(dir, "undo") && kt_file_make_dir(dir, &err) == 0 &&
+	return kt_state_dir(dir, "undo") && kt_file_make_dir(dir, &err) == 0 &&
 	       cf_path(path, PATH_MAX, "%s/%s.json", dir, cf_text(session->vars, "run"));
 }
 
@@ -150,16 +141,11 @@ void cf_journal_close(struct cf_undo *undo, bool undone)
 static json_t *read_abandoned(const char *path)
 {
 	FILE *file = fopen(path, "re");
-	json_t *last = NULL, *entry;
 
 	if (!file)
 		return NULL;
-	if (flock(fileno(file), LOCK_SH | LOCK_NB) == 0) {
-		while ((entry = json_loadf(file, JSON_DISABLE_EOF_CHECK, NULL))) {
-			json_decref(last);
-			last = entry;
-		}
-	}
+	json_t *last = flock(fileno(file), LOCK_SH | LOCK_NB) == 0 ? kt_json_last_line(file) : NULL;
+
 	fclose(file);
 	return last;
 }
@@ -184,7 +170,7 @@ json_t *cf_journal_find(const struct cf_target *target)
 	struct kt_err ignored = {0};
 	char dir[PATH_MAX];
 
-	if (cf_state_dir(dir, "undo"))
+	if (kt_state_dir(dir, "undo"))
 		cf_files_find(&files, dir, &ignored);
 	for (size_t i = 0; i < files.n; i++) {
 		json_t *entry = read_abandoned(files.v[i]);

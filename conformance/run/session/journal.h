@@ -7,9 +7,6 @@
 
 #include "conformance/run/session/undo.h"
 
-/* A folder of $XDG_STATE_HOME/kassay. False if there is no such place. */
-bool cf_state_dir(char dir[PATH_MAX], const char *name);
-
 /* Writes the undo's brokers and restore points. `pending` is the id of a broker about to be registered, or NULL.
  * Returns whether the change may be made: without a journal, only on a broker that the run has started for itself.
  * Otherwise the step meets an obstacle that blocks its requests. */

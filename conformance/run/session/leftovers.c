@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "conformance/base/run_name.h"
+#include "lib/client/lease/run_name.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/session/acls.h"
 #include "conformance/target/broken.h"
@@ -39,11 +39,12 @@ const char *cf_leftover_text(json_t *name, char *buf, size_t size)
 static bool is_leftover(const struct listing *listing, json_t *name, const char *prefix)
 {
 	char text[NAME_SIZE];
+	struct kc_run_id id;
 
 	if (listing->api != KW_API_Metadata)
-		return json_is_string(name) && cf_created_by_run(json_string_value(name), prefix);
+		return json_is_string(name) && kc_leftover_id_of(json_string_value(name), prefix, &id);
 	return (json_is_string(name) && json_string_length(name) == 0) ||
-	       cf_created_by_run(cf_leftover_text(name, text, sizeof text), prefix);
+	       kc_leftover_id_of(cf_leftover_text(name, text, sizeof text), prefix, &id);
 }
 
 /* No retries: another user's offline partition is a retriable error in Metadata. */
@@ -79,6 +80,18 @@ static void list(struct cf_link *link, const struct listing *listing, const char
 	json_decref(names);
 	json_decref(response);
 	cf_link_close(link);
+}
+
+json_t *cf_topics_list(const struct cf_target *target)
+{
+	const struct listing *listing = &listings[CF_LEFT_TOPIC];
+	struct cf_link link = cf_target_broker(target);
+	json_t *response = ask(&link, listing, &(struct kt_err){0});
+	json_t *names = response ? cf_collect(response, listing->names) : NULL;
+
+	json_decref(response);
+	cf_link_close(&link);
+	return names;
 }
 
 json_t *cf_leftovers_find(const struct cf_target *target, enum cf_leftover kind, struct kt_err *err)
@@ -145,7 +158,7 @@ static bool is_swept(const struct cf_target *target, json_t *name, const char *r
 	char text[NAME_SIZE];
 
 	return !*cf_leftover_text(name, text, sizeof text) ||
-	       cf_has_run_name(text, target->profile->topicPrefix, run_name);
+	       kc_has_run_name(text, target->profile->topicPrefix, run_name);
 }
 
 bool cf_leftovers_sweep(const struct cf_target *target, const char *run_name, struct kt_err *err)

@@ -1,4 +1,4 @@
-/* Finds the topics, groups and open transactions that runs with the same prefix have on a cluster. */
+/* Finds the topics, groups and open transactions that loads, and runs with the same prefix, have on a cluster. */
 #ifndef KASSAY_CONFORMANCE_LEFTOVERS_H
 #define KASSAY_CONFORMANCE_LEFTOVERS_H
 
@@ -6,6 +6,8 @@
 
 enum cf_leftover { CF_LEFT_TRANSACTION, CF_LEFT_GROUP, CF_LEFT_TOPIC, CF_LEFTOVER_KINDS };
 
+/* Returns a new array with the names of all topics, or NULL. */
+json_t *cf_topics_list(const struct cf_target *target);
 /* Returns a new array of names. It is incomplete if err is set. A topic name that is not UTF-8 is {"hex": ...}. */
 json_t *cf_leftovers_find(const struct cf_target *target, enum cf_leftover kind, struct kt_err *err);
 

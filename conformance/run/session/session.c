@@ -31,7 +31,7 @@ void cf_session_init(struct cf_session *session, const struct cf_target *target,
 	};
 	session->ids = (struct cf_ids){.given = json_object(), .prefix = json_string_value(session->prefix)};
 	if (target->profile->topic_template)
-		cf_topic_tag(session->ids.topic_tag, target->profile->topicPrefix, session->ids.prefix);
+		kc_topic_tag(session->ids.topic_tag, target->profile->topicPrefix, session->ids.prefix);
 	cf_step_begin(session, NULL, (struct cf_send_options){.actor = ""});
 	cf_session_set(session, "run", json_incref(session->prefix));
 	add_member_ids(session);

@@ -167,7 +167,7 @@ static void check_metadata(struct cf_state_reader *reader, struct kt_err *err)
 {
 	struct cf_session *session = reader->session;
 	atomic_int *state = &session->target->limits->effects.metadata;
-	char stem[CF_TOPIC_NAME_SIZE];
+	char stem[KC_TOPIC_NAME_SIZE];
 
 	snprintf(stem, sizeof stem, "%s-absent", json_string_value(session->prefix));
 	struct kc_claim absent = {.state = KC_STATE_PARTITIONS, .name = CF_TOPIC_NAME(session->target, stem)};

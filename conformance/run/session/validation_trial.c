@@ -44,8 +44,8 @@ struct trial {
 	struct cf_proof *proof;
 	struct cf_link link;
 	char broker[16];		/* that link leads to */
-	char name[CF_TOPIC_NAME_SIZE];	/* for a group, a subscription or a quota */
-	char topic[CF_TOPIC_NAME_SIZE]; /* created only if it is needed */
+	char name[KC_TOPIC_NAME_SIZE];	/* for a group, a subscription or a quota */
+	char topic[KC_TOPIC_NAME_SIZE]; /* created only if it is needed */
 	bool has_topic;
 	bool is_rejected; /* the last validation */
 	bool lags;	  /* `err` is an error that leaves open what the broker has done */
@@ -430,9 +430,9 @@ static void try_growth(struct trial *trial)
 static void begin(struct trial *trial, const struct cf_target *target)
 {
 	const struct cf_subject *subject = trial->subject;
-	char run_name[CF_RUN_NAME_SIZE];
+	char run_name[KC_RUN_NAME_SIZE];
 
-	cf_run_name_new(run_name);
+	kc_run_name_new(run_name);
 	cf_session_init(&trial->session, target, run_name, 0);
 	cf_undo_init(&trial->undo, &trial->session);
 	snprintf(trial->name, sizeof trial->name, "%s-trial", json_string_value(trial->session.prefix));

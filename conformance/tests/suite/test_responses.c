@@ -9,7 +9,7 @@
 
 #include "conformance/base/portable.h"
 #include "conformance/base/registration_layout.h"
-#include "conformance/base/run_name.h"
+#include "lib/client/lease/run_name.h"
 #include "conformance/run/result/redact.h"
 #include "conformance/suite/invariant.h"
 
@@ -254,16 +254,16 @@ static void secrets_are_masked_everywhere(void **state)
 
 static void only_generated_names_belong_to_runs(void **state)
 {
-	char run[CF_RUN_NAME_SIZE], name[64];
+	char run[KC_RUN_NAME_SIZE], name[64];
 
 	(void)state;
-	cf_run_name_new(run);
+	kc_run_name_new(run);
 	snprintf(name, sizeof name, "team-%s-1", run);
-	assert_true(cf_created_by_run(name, "team-"));
-	assert_false(cf_created_by_run(name, "kassay-"));
-	assert_false(cf_created_by_run("team-", "team-"));
-	assert_false(cf_created_by_run("team-000000000000-1", "team-"));
-	assert_false(cf_created_by_run("team-202401011200-1", "team-"));
+	assert_true(kc_created_by_run(name, "team-"));
+	assert_false(kc_created_by_run(name, "kassay-"));
+	assert_false(kc_created_by_run("team-", "team-"));
+	assert_false(kc_created_by_run("team-000000000000-1", "team-"));
+	assert_false(kc_created_by_run("team-202401011200-1", "team-"));
 }
 
 /* Broker 7 has the static configs a=1 and b, which is sensitive. */

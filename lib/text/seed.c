@@ -1,10 +1,10 @@
-#include "conformance/base/seed.h"
+#include "lib/text/seed.h"
 
 #include <sys/random.h>
 #include <time.h>
 #include <unistd.h>
 
-int64_t cf_random_seed(void)
+int64_t kt_random_seed(void)
 {
 	uint32_t seed;
 

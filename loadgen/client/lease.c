@@ -1,0 +1,115 @@
+#include "loadgen/client/lease.h"
+
+#include "lib/text/address.h"
+#include "lib/wire/errors.h"
+#include "loadgen/client/admin.h"
+#include "loadgen/client/cluster.h"
+#include "loadgen/client/dial.h"
+
+enum { CALL_MS = 10000, LAG_MS = 1000 };
+
+/* Each call has connections of its own, so that none stays open during the load. */
+struct call {
+	struct kc_cluster *cluster;
+	struct kw_arena arena;
+};
+
+static int begin_call(struct call *call, const struct lg_lease *lease, struct kt_err *err)
+{
+	kw_arena_init(&call->arena, 0);
+	return kc_cluster_open(lease->spec.bootstrap, LG_CLIENT_ID, lease->spec.login, kc_now_ms() + CALL_MS,
+			       &call->cluster, err);
+}
+
+static void end_call(struct call *call)
+{
+	kc_cluster_free(call->cluster);
+	kw_arena_fini(&call->arena);
+}
+
+static bool create_topic(void *arg, const char *name)
+{
+	const struct lg_lease *lease = arg;
+	struct lg_topic topic = {.name = name,
+				 .partitions = 1,
+				 .replication_factor = lease->spec.replication_factor,
+				 .configs = lease->spec.configs};
+	struct kt_err err = {0};
+	struct call call;
+	bool existed;
+
+	if (begin_call(&call, lease, &err) == 0)
+		lg_cluster_send_creation(call.cluster, &topic, &existed, &call.arena, &err);
+	end_call(&call);
+	return err.code == KT_OK;
+}
+
+static int delete_topic(void *lease, const char *topic, struct kt_err *err)
+{
+	struct kw_str name = kw_str(topic);
+	struct call call;
+
+	if (begin_call(&call, lease, err) == 0)
+		lg_cluster_delete_topics(call.cluster, &name, 1, kc_now_ms() + CALL_MS, &call.arena, err);
+	end_call(&call);
+	return err->code;
+}
+
+/* A load looks only for its own lease. */
+static json_t *list_topics(void *arg)
+{
+	const struct lg_lease *lease = arg;
+	struct kw_arena arena;
+
+	kw_arena_init(&arena, 0);
+	const struct kw_MetadataResponse *metadata =
+		lg_look_up(lease->spec.bootstrap, lease->spec.login, lease->lease.topic, kc_now_ms() + CALL_MS, &arena,
+			   &(struct kt_err){0});
+	bool is_listed = metadata && metadata->topics.n == 1 && metadata->topics.v->errorCode == KW_ERR_NONE;
+
+	kw_arena_fini(&arena);
+	return is_listed ? json_pack("[s]", lease->lease.topic) : NULL;
+}
+
+static void locate(struct lg_lease *lease, const struct kc_cluster *cluster)
+{
+	static const struct kc_lease_ops ops = {create_topic, delete_topic, list_topics};
+	char address[KT_ADDRESS_MAX];
+	json_t *addresses = json_array();
+	const struct kc_node *nodes;
+	size_t n = kc_cluster_nodes(cluster, &nodes);
+
+	for (size_t i = 0; i < n; i++)
+		json_array_append_new(addresses,
+				      json_string(kt_address(address, sizeof address, nodes[i].host, nodes[i].port)));
+	if (!lease->spec.replication_factor)
+		lease->spec.replication_factor = lg_default_replication_factor((int)n);
+	kc_lease_locate(&lease->lease, kc_cluster_id(cluster), addresses,
+			(struct kc_lease_topics){.ops = &ops, .arg = lease, .prefix = lease->prefix, .lag_ms = LAG_MS});
+}
+
+void lg_lease_take(struct lg_lease *lease, struct lg_lease_spec spec)
+{
+	struct call call;
+
+	lease->spec = spec;
+	kc_load_prefix(lease->prefix, spec.base ? spec.base : "");
+	kc_lease_take(&lease->lease, spec.program, spec.bootstrap);
+	bool is_located = begin_call(&call, lease, &(struct kt_err){0}) == 0;
+
+	if (is_located)
+		locate(lease, call.cluster);
+	end_call(&call);
+	kc_lease_declare(&lease->lease, spec.is_exclusive, is_located && spec.base);
+	kc_lease_keep(&lease->lease);
+}
+
+void lg_lease_release(struct lg_lease *lease)
+{
+	struct kt_err err = {0};
+
+	/* With leftovers, the user has been told to clean up. */
+	if (kc_lease_release(&lease->lease, lease->has_leftovers, &err) && !lease->has_leftovers)
+		fprintf(stderr, "loadgen: warning: cannot delete the topics \"%s*-lease\": %s; " LG_CLEANUP_HINT "\n",
+			lease->prefix, err.text);
+}
