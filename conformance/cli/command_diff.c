@@ -96,7 +96,9 @@ static int clear_output(const char *dir, const struct kt_clearing *how, struct k
 
 	snprintf(cases, sizeof cases, "%s-*[0-9].json", stem(name));
 	snprintf(page, sizeof page, "%s.html", name);
-	return kt_outdir_clear(dir, outputs, how, err);
+	struct kt_clearing own = kt_outdir_spare_kept(dir, outputs, how);
+
+	return kt_outdir_clear(dir, outputs, &own, err);
 }
 
 static const struct kt_cli cli = {
@@ -466,6 +468,8 @@ static int compare_brokers(struct session *session)
 			last->lost[CF_A] ? "reference broker" : "broker under test");
 	else if (shown == 0 && !cf_interrupted)
 		check_completeness(session);
+	if (!cf_interrupted && !session->err.code && !last->lost[CF_B])
+		kt_outdir_commit();
 	return conclude(session, shown);
 }
 

@@ -46,8 +46,9 @@ static int clear_output(const char *dir, const struct kt_clearing *how, struct k
 {
 	static const struct kt_output outputs[] = {
 		KT_OUTPUT_RESULTS, KT_OUTPUT_PAGES, {SCENARIO, CF_SCENARIO_MARK}, {0}};
+	struct kt_clearing own = kt_outdir_spare_kept(dir, NULL, how);
 
-	return kt_outdir_clear(dir, outputs, how, err);
+	return kt_outdir_clear(dir, outputs, &own, err);
 }
 
 static const struct kt_cli cli = {
@@ -218,6 +219,8 @@ static int check_and_report(struct cf_upgrade *upgrade, struct kt_err *err)
 				  cf_output_write(given.out, "report.html", cf_preflight_write_html, result, err) ||
 				  cf_output_write(given.out, SCENARIO, cf_write_json, scenario, err)))
 			status = KT_EXIT_USAGE;
+		else
+			kt_outdir_commit();
 	}
 	json_decref(result);
 	json_decref(scenario);

@@ -33,8 +33,12 @@ static const struct kt_opt options[] = {
 static int clear_output(const char *dir, const struct kt_clearing *how, struct kt_err *err)
 {
 	static const struct kt_output pages[] = {KT_OUTPUT_PAGES, {0}};
+	struct kt_clearing own = kt_outdir_spare_kept(dir, NULL, how);
 
-	return format < 0 ? kt_outdir_clear(dir, pages, how, err) : 0;
+	/* A page that is kept with its result stays with it. */
+	if (format >= 0 || (!how->out && !how->only_checks && kt_outdir_has_result(dir)))
+		return 0;
+	return kt_outdir_clear(dir, pages, &own, err);
 }
 
 static const struct kt_cli cli = {
@@ -77,6 +81,7 @@ static void write_page(json_t *results, char **files, struct kt_err *err)
 		json_object_set_new(json_array_get(json_array_get(results, i), 0), CF_REPORT_BASE, way_to(files[i]));
 	if (cf_output_write(out_dir, "report.html", cf_write_html_matrix, results, err))
 		return;
+	kt_outdir_commit();
 	kt_put_clean(stdout, out_dir);
 	puts("/report.html");
 }

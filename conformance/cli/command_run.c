@@ -1,4 +1,5 @@
 /* run: the suite against a target. */
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -30,6 +31,7 @@
 #include "lib/text/wrap.h"
 
 #define PROGRAM CF_RUN_PROGRAM
+#define RERUN_FILE "rerun.json"
 
 enum { MAX_TIME_LIMIT = 1000000 };
 
@@ -109,37 +111,46 @@ static bool is_current(const char *dir)
 	return is_done;
 }
 
-/* If --rerun or --baseline names the result in --out, it follows that file to its new place. */
+/* If --rerun names the result in --out, it follows that file to its new place. A fragment must not replace the last whole
+ * result there, so it gets another name. */
 static int set_aside(const char *dir, const struct kt_clearing *how, struct kt_err *err)
 {
 	static char kept[PATH_MAX];
-	bool is_rerun = given.rerun && cf_output_holds(dir, given.rerun);
-	bool is_baseline = given.baseline && cf_output_holds(dir, given.baseline);
-	struct kt_list inputs = {0};
+	bool is_fragment = !kt_outdir_spare_kept(dir, NULL, how).out;
+	char path[PATH_MAX];
 
-	for (const char *const *word = how->inputs->v; word < how->inputs->v + how->inputs->n; word++)
-		if (!(is_rerun && *word == given.rerun) && !(is_baseline && *word == given.baseline) &&
-		    kt_list_add(&inputs, *word))
-			kt_fail(err, KT_ENOMEM, "out of memory");
-	if (!err->code && !cf_output_clear(dir, &(struct kt_clearing){&inputs, dir}, err) &&
-	    !kt_outdir_has_result(dir) && cf_path(kept, sizeof kept, "%s/" KT_PREVIOUS "/result.json", dir)) {
-		given.rerun = is_rerun ? kept : given.rerun;
-		given.baseline = is_baseline ? kept : given.baseline;
-		given.replaces_baseline = is_baseline;
-	}
-	kt_list_fini(&inputs);
+	if (!given.rerun || !cf_output_holds(dir, given.rerun))
+		return cf_output_clear(dir, how, err);
+	cf_path(path, sizeof path, "%s/result.json", dir);
+	cf_path(kept, sizeof kept, "%s/" KT_PREVIOUS "/%s", dir, is_fragment ? RERUN_FILE : "result.json");
+	if (is_fragment && rename(path, kept))
+		return kt_fail(err, kt_write_failure(), "cannot move %s to %s: %s", path, kept, strerror(errno));
+	if (cf_output_clear(dir, how, err) == 0 && !kt_outdir_has_result(dir))
+		given.rerun = kept;
 	return err->code;
 }
 
 static int clear_output(const char *dir, const struct kt_clearing *how, struct kt_err *err)
 {
-	static bool keeps_results;
+	static const struct kt_output reruns[] = {{RERUN_FILE, KT_RESULT_MARK}, {0}};
+	static const char *rerun; /* as it was given */
+	struct kt_list inputs = {0};
+	struct kt_clearing own = *how;
 
-	if (how->out)
-		keeps_results = given.dry_run || is_current(dir);
-	if (keeps_results)
+	if (given.dry_run || is_current(given.out))
 		return 0;
-	return how->out ? set_aside(dir, how, err) : cf_output_clear(dir, how, err);
+	/* A rerun has no whole result, so it never deletes the file that it has read. */
+	rerun = rerun ? rerun : given.rerun;
+	for (size_t i = 0; i < how->inputs->n; i++)
+		if (how->inputs->v[i] != rerun && kt_list_add(&inputs, how->inputs->v[i]))
+			kt_fail(err, KT_ENOMEM, "out of memory");
+	own.inputs = &inputs;
+	if (!err->code && how->out)
+		set_aside(dir, &own, err);
+	else if (!err->code && cf_output_clear(dir, &own, err) == 0 && !how->only_checks)
+		kt_outdir_clear(dir, reruns, &own, err);
+	kt_list_fini(&inputs);
+	return err->code;
 }
 
 static const struct kt_cli cli = {

@@ -16,6 +16,7 @@
 #include "conformance/run/runner/rows.h"
 #include "conformance/run/runner/hints.h"
 #include "conformance/suite/gaps.h"
+#include "lib/text/outdir.h"
 
 enum { KEPT_BYTES = 2048 };
 
@@ -49,8 +50,7 @@ static void write_evidence(struct cf_run_session *session, json_t *row)
 
 	if (!*bootstrap) /* the handshake has failed */
 		bootstrap = cf_text(json_object_get(session->result, "target"), "bootstrap");
-	if (strcmp(cf_text(row, "baseline"), "new") == 0 && !session->given->replaces_baseline &&
-	    cf_baseline_case(&session->baseline, cf_text(row, "id"))->id)
+	if (strcmp(cf_text(row, "baseline"), "new") == 0 && cf_baseline_case(&session->baseline, cf_text(row, "id"))->id)
 		failed = cf_repeat_add_path(&repeat, "--baseline", session->given->baseline, baseline);
 	for (size_t i = 0; i < session->repeat.n; i++)
 		failed |= kt_list_add(&repeat, session->repeat.v[i]);
@@ -264,6 +264,8 @@ int cf_session_tell(struct cf_run_session *session)
 		kt_complain(CF_RUN_PROGRAM, &err);
 		return KT_EXIT_ENGINE;
 	}
+	if (!session->lost && cf_result_is_whole(session->result))
+		kt_outdir_commit();
 	if (given->out && session->lines) {
 		printf("report: ");
 		kt_put_clean(stdout, out);

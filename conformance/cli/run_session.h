@@ -17,7 +17,6 @@ struct cf_run_options {
 	char **command; /* the words after --, or NULL */
 	struct cf_target_options target;
 	bool strict, dry_run;
-	bool replaces_baseline; /* it is the earlier result in `out`, so no later run has it */
 	int jobs, origin, time_limit;
 	int64_t seed;
 };

@@ -49,13 +49,8 @@ int cf_output_clear(const char *dir, const struct kt_clearing *how, struct kt_er
 		{"summary.md", "## Kafka conformance of "},
 		{0},
 	};
-	struct kt_clearing own = *how;
-	char previous[PATH_MAX];
+	struct kt_clearing own = kt_outdir_spare_kept(dir, NULL, how);
 
-	/* The broker.log of a run that never began must not replace that of the last result. */
-	if (cf_path(previous, sizeof previous, "%s/" KT_PREVIOUS, dir) && kt_outdir_has_result(previous) &&
-	    !kt_outdir_has_result(dir))
-		own.out = NULL;
 	kt_outdir_clear(dir, reports, &own, err);
 	return cf_evidence_clear(dir, &own, err);
 }

@@ -353,23 +353,6 @@ static void read_words(struct walk *walk)
 	}
 }
 
-/* The command whose earlier results have been set aside, and the words that may name its inputs. */
-static const struct kt_cli *clearing_cli;
-static struct kt_list clearing_inputs;
-
-/* A command that ends with 4 may have been interrupted before it had anything to write. */
-static void discard_earlier_results(int status)
-{
-	const struct kt_cli *cli = clearing_cli;
-
-	if (cli && (status <= KT_EXIT_VERDICT || (status == KT_EXIT_INCOMPLETE && kt_outdir_has_result(*cli->out))))
-		kt_outdir_discard(cli, &clearing_inputs);
-	else if (cli)
-		kt_outdir_mention_previous(cli);
-	clearing_cli = NULL;
-	kt_list_fini(&clearing_inputs);
-}
-
 int kt_cli_parse(const struct kt_cli *cli, int *argc, char **argv, FILE *out, struct kt_err *err)
 {
 	static const struct kt_opt none[] = {KT_END};
@@ -386,12 +369,11 @@ int kt_cli_parse(const struct kt_cli *cli, int *argc, char **argv, FILE *out, st
 	if (cli->clear_output && *cli->out && **cli->out && !walk.shown && rc != KT_ENOMEM) {
 		struct kt_err why = {0};
 
-		if (kt_outdir_set_aside(cli, &walk.inputs, &why) < 0 && rc == 0)
+		if (kt_outdir_set_aside(cli, walk.inputs, &why) < 0 && rc == 0)
 			rc = kt_fail(err, why.code, "%s", why.text);
-		clearing_cli = cli;
+	} else {
+		kt_list_fini(&walk.inputs);
 	}
-	kt_list_fini(&clearing_inputs);
-	clearing_inputs = walk.inputs;
 	if (rc == 0)
 		*argc = walk.kept;
 	return rc;
@@ -494,6 +476,6 @@ int kt_cli_run(const struct kt_cli *cli, int argc, char **argv)
 		return KT_EXIT_USAGE;
 	}
 	status = command->run(argc - 1, argv + 1);
-	discard_earlier_results(status);
+	kt_outdir_end();
 	return kt_finish_stdout(cli->program, status);
 }

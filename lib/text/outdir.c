@@ -57,20 +57,35 @@ static bool is_output(const char *path, const char *name, const struct kt_output
 	return false;
 }
 
+static bool has_name(const char *name, const struct kt_output *output)
+{
+	while (output->glob && fnmatch(output->glob, name, 0) != 0)
+		output++;
+	return output->glob != NULL;
+}
+
+static bool find_kept(char folder[PATH_MAX], const char *dir, const char *out)
+{
+	return snprintf(folder, PATH_MAX, "%s/" KT_PREVIOUS "%s", out, dir + strlen(out)) < PATH_MAX;
+}
+
 /* Workers that share the directory clear it at the same time, so the file may be gone already. */
 static int clear_file(const char *dir, const char *name, const struct kt_output *outputs, const struct kt_clearing *how,
 		      struct kt_err *err)
 {
 	char path[PATH_MAX], folder[PATH_MAX], kept[PATH_MAX];
 
-	if (!join(path, dir, name) || !is_output(path, name, outputs) || kt_input_at(how->inputs, path))
+	if (!join(path, dir, name))
+		return 0;
+	if (how->only_checks && has_name(name, outputs) && kt_input_at(how->inputs, path))
+		return kt_fail(err, KT_EUSAGE, KT_OVERWRITES_INPUT, path);
+	if (how->only_checks || !is_output(path, name, outputs) || kt_input_at(how->inputs, path))
 		return 0;
 	if (!how->out) {
 		unlink(path);
 		return 0;
 	}
-	if (snprintf(folder, sizeof folder, "%s/" KT_PREVIOUS "%s", how->out, dir + strlen(how->out)) >= PATH_MAX ||
-	    !join(kept, folder, name))
+	if (!find_kept(folder, dir, how->out) || !join(kept, folder, name))
 		return kt_fail(err, KT_EFILE, "cannot keep %s, left by a previous run: the path is too long", path);
 	if (access(kept, F_OK) == 0 && (!is_output(kept, name, outputs) || kt_input_at(how->inputs, kept)))
 		return kt_fail(err, KT_EFILE, "cannot keep %s, left by a previous run: it would replace %s", path,
@@ -93,36 +108,77 @@ int kt_outdir_clear(const char *dir, const struct kt_output *outputs, const stru
 	return err->code;
 }
 
-int kt_outdir_set_aside(const struct kt_cli *cli, const struct kt_list *inputs, struct kt_err *err)
+static bool has_output(const char *dir, const struct kt_output *outputs)
 {
-	char previous[PATH_MAX];
+	DIR *listing = opendir(dir);
+	char path[PATH_MAX];
+	bool found = false;
 
-	/* A run that was killed or aborted has left a newer result, which must not be mixed with the kept one. */
-	if (kt_outdir_has_result(*cli->out) && join(previous, *cli->out, KT_PREVIOUS) && kt_outdir_has_result(previous))
-		kt_outdir_discard(cli, inputs);
-	return cli->clear_output(*cli->out, &(struct kt_clearing){inputs, *cli->out}, err);
+	if (!listing)
+		return false;
+	for (const struct dirent *entry; !found && (entry = readdir(listing));)
+		found = join(path, dir, entry->d_name) && is_output(path, entry->d_name, outputs);
+	closedir(listing);
+	return found;
 }
 
-void kt_outdir_discard(const struct kt_cli *cli, const struct kt_list *inputs)
+struct kt_clearing kt_outdir_spare_kept(const char *dir, const struct kt_output *results, const struct kt_clearing *how)
 {
+	static const struct kt_output usual[] = {KT_OUTPUT_RESULTS, {0}};
+	struct kt_clearing sparing = *how;
+	char kept[PATH_MAX];
+
+	if (how->out && find_kept(kept, dir, how->out) && has_output(kept, results ? results : usual))
+		sparing.out = NULL;
+	return sparing;
+}
+
+/* ---- the running command ---- */
+
+static struct {
+	const struct kt_cli *cli; /* NULL if it has no --out, or has a whole result */
+	struct kt_list inputs;
 	char previous[PATH_MAX];
+} command;
+
+int kt_outdir_set_aside(const struct kt_cli *cli, struct kt_list inputs, struct kt_err *err)
+{
+	const struct kt_clearing checking = {.inputs = &command.inputs, .only_checks = true};
+
+	kt_list_fini(&command.inputs);
+	command.inputs = inputs;
+	if (!join(command.previous, *cli->out, KT_PREVIOUS) || cli->clear_output(*cli->out, &checking, err) ||
+	    cli->clear_output(command.previous, &checking, err))
+		return err->code;
+	command.cli = cli;
+	if (cli->clear_output(*cli->out, &(struct kt_clearing){.inputs = &command.inputs, .out = *cli->out}, err))
+		return err->code;
+	/* An input may name a file that has only now got there. */
+	return cli->clear_output(command.previous, &checking, err);
+}
+
+void kt_outdir_commit(void)
+{
 	struct stat folder;
 
-	if (!join(previous, *cli->out, KT_PREVIOUS) || lstat(previous, &folder) || !S_ISDIR(folder.st_mode))
-		return;
-	cli->clear_output(previous, &(struct kt_clearing){.inputs = inputs}, &(struct kt_err){0});
-	rmdir(previous);
+	if (command.cli && lstat(command.previous, &folder) == 0 && S_ISDIR(folder.st_mode)) {
+		command.cli->clear_output(command.previous, &(struct kt_clearing){.inputs = &command.inputs},
+					  &(struct kt_err){0});
+		rmdir(command.previous);
+	}
+	command.cli = NULL;
 }
 
-void kt_outdir_mention_previous(const struct kt_cli *cli)
+void kt_outdir_end(void)
 {
-	char previous[PATH_MAX];
 	struct kt_err note = {0};
 
-	if (!join(previous, *cli->out, KT_PREVIOUS) || !kt_outdir_has_result(previous))
-		return;
-	kt_fail(&note, KT_EUSAGE, "the earlier results are in %s", previous);
-	kt_complain(cli->program, &note);
+	if (command.cli && kt_outdir_has_result(command.previous)) {
+		kt_fail(&note, KT_EUSAGE, "the earlier results are in %s", command.previous);
+		kt_complain(command.cli->program, &note);
+	}
+	command.cli = NULL;
+	kt_list_fini(&command.inputs);
 }
 
 bool kt_outdir_has_result(const char *dir)

@@ -1,6 +1,7 @@
 /* Keeps an earlier run's output from being lost, or taken for a new one. A command first moves it to DIR/previous, and
- * deletes it there once it has a result of its own. A file is recognized by its name and by a mark in its content, so
- * that other files of the same name stay. */
+ * deletes it there once it has a whole result of its own. So while DIR/previous has a result, any in DIR is a fragment,
+ * which the next command deletes instead. A file is recognized by its name and by a mark in its content, so that other
+ * files of the same name stay. A command refuses to run if it would replace one of its inputs. */
 #ifndef KASSAY_TEXT_OUTDIR_H
 #define KASSAY_TEXT_OUTDIR_H
 
@@ -14,28 +15,35 @@ struct kt_output {
 /* loadgen and conformance use these two names, and each replaces the other's file. */
 /* clang-format off */
 #define KT_OUTPUT_PAGES {"report.html", "<title>loadgen "}, {"report.html", "<title>kassay conformance"}
-#define KT_OUTPUT_RESULTS {"result.json", "\"program\": \"loadgen "}, {"result.json", "\n \"kassay\": \""}
+#define KT_RESULT_MARK "\n \"kassay\": \""
+#define KT_OUTPUT_RESULTS {"result.json", "\"program\": \"loadgen "}, {"result.json", KT_RESULT_MARK}
 /* clang-format on */
 
 #define KT_PREVIOUS "previous"
+#define KT_OVERWRITES_INPUT "--out would overwrite %s, which is an input file; copy it elsewhere, or choose another directory"
 
 struct kt_clearing {
 	/* The words that may name a file to read: the arguments, the values of unknown options, and those of options
-	 * other than --out that take a FILE, PATH, DIR or *.json. Such files stay. */
+	 * other than --out that take a FILE, PATH, DIR or *.json. */
 	const struct kt_list *inputs;
 	const char *out; /* whose subfolder KT_PREVIOUS gets the files; NULL to delete them */
+	bool only_checks; /* that no input has the name of an output */
 };
 
 /* Moves or deletes the files of `dir` that the table describes. `dir` begins with how->out, if that is set. A symbolic
- * link is the user's, so it and its target stay. A missing directory is no error. Returns 0 or KT_EFILE. */
+ * link is the user's, so it and its target stay. A missing directory is no error. Returns 0, KT_EFILE or KT_EUSAGE. */
 int kt_outdir_clear(const char *dir, const struct kt_output *outputs, const struct kt_clearing *how,
 		    struct kt_err *err);
+/* Returns how to clear the directory of one result: by deleting its files, if the last whole result is kept already.
+ * `results` describes the files that show a result; NULL stands for result.json. */
+struct kt_clearing kt_outdir_spare_kept(const char *dir, const struct kt_output *results, const struct kt_clearing *how);
 
-/* The two calls of cli->clear_output. */
-int kt_outdir_set_aside(const struct kt_cli *cli, const struct kt_list *inputs, struct kt_err *err);
-void kt_outdir_discard(const struct kt_cli *cli, const struct kt_list *inputs);
-/* Tells the user where the earlier results are, if the command has ended without new ones. */
-void kt_outdir_mention_previous(const struct kt_cli *cli);
+/* Before a command with cli->clear_output. Takes `inputs`. */
+int kt_outdir_set_aside(const struct kt_cli *cli, struct kt_list inputs, struct kt_err *err);
+/* A command calls this once it has written a whole result. Deletes the earlier one. */
+void kt_outdir_commit(void);
+/* After every command. Tells the user where the earlier result is, if it remains. */
+void kt_outdir_end(void);
 
 /* Whether the directory has a result.json. */
 bool kt_outdir_has_result(const char *dir);

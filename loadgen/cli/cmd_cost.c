@@ -429,6 +429,8 @@ static void report(const struct lg_cost_spec *spec, const struct lg_cost_target 
 		lg_html_write(json, given.out, err);
 	if (given.out && cost->profile && !err->code)
 		lg_profile_write_folded(cost->profile, given.out, err);
+	if (!err->code)
+		kt_outdir_commit();
 	json_decref(json);
 }
 

@@ -224,6 +224,8 @@ static int write_result(json_t *result, struct kt_err *err)
 {
 	int rc = given.out ? lg_result_write(result, given.out, err) : 0;
 
+	if (rc == 0 && !lg_stopped())
+		kt_outdir_commit();
 	json_decref(result);
 	return rc;
 }

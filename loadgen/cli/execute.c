@@ -6,6 +6,7 @@
 
 #include "lib/text/file.h"
 #include "lib/text/opt.h"
+#include "lib/text/outdir.h"
 #include "loadgen/cli/commands.h"
 #include "loadgen/run/report.h"
 #include "loadgen/measure/ticker.h"
@@ -22,6 +23,15 @@ static void print_json(const json_t *result, struct kt_err *err)
 	free(text);
 }
 
+static bool is_whole(const struct lg_run *run)
+{
+	bool has_tested = lg_run_violations(run) > 0;
+
+	for (int i = 0; i < run->plan->nphases; i++)
+		has_tested |= run->phases[i].load.counters.acked + run->phases[i].load.counters.refused > 0;
+	return has_tested && !lg_stopped();
+}
+
 static int write_result(const char *program, const struct lg_run *run, const char *out, bool json)
 {
 	struct kt_err err = {0};
@@ -30,8 +40,8 @@ static int write_result(const char *program, const struct lg_run *run, const cha
 	if (!out && !json)
 		return 0;
 	result = lg_result_json(run);
-	if (out && lg_result_write(result, out, &err) == 0)
-		lg_html_write(result, out, &err);
+	if (out && lg_result_write(result, out, &err) == 0 && lg_html_write(result, out, &err) == 0 && is_whole(run))
+		kt_outdir_commit();
 	if (json)
 		print_json(result, &err);
 	if (err.code)

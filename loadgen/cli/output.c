@@ -32,28 +32,21 @@ static void clear_logs(const char *dir, const struct kt_clearing *how, struct kt
 	json_decref(result);
 }
 
-/* An input may be a directory, of payloads or of a worker's results. */
-static int clear(const char *dir, const struct kt_clearing *how, struct kt_err *err)
+/* An input may be a directory, of payloads or of a worker's results. `is_replaced`: the command writes a result there. */
+static int clear(const char *dir, bool is_replaced, const struct kt_clearing *how, struct kt_err *err)
 {
-	if (kt_input_at(how->inputs, dir))
-		return 0;
-	clear_logs(dir, how, err);
-	return kt_outdir_clear(dir, outputs, how, err);
-}
-
-static int check_inputs(const char *dir, const struct kt_clearing *how, struct kt_err *err)
-{
-	static const char *const names[] = {"result.json", "report.html"};
+	struct kt_clearing own = kt_outdir_spare_kept(dir, NULL, how);
 	char path[PATH_MAX];
 
-	for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-		snprintf(path, sizeof path, "%s/%s", dir, names[i]);
-		if (kt_input_at(how->inputs, path) || (kt_input_at(how->inputs, dir) && access(path, F_OK) == 0))
-			return kt_fail(err, KT_EUSAGE,
-				       "--out would overwrite %s, which is an input file; choose another directory",
-				       path);
+	if (how->only_checks && !is_replaced)
+		return 0;
+	if (kt_input_at(how->inputs, dir)) {
+		snprintf(path, sizeof path, "%s/result.json", dir);
+		return how->only_checks && kt_outdir_has_result(dir) ? kt_fail(err, KT_EUSAGE, KT_OVERWRITES_INPUT, path)
+								     : 0;
 	}
-	return 0;
+	clear_logs(dir, &own, err);
+	return kt_outdir_clear(dir, outputs, &own, err);
 }
 
 static void clear_workers(const char *out, const struct lg_worker *self, const struct kt_clearing *how,
@@ -73,21 +66,19 @@ static void clear_workers(const char *out, const struct lg_worker *self, const s
 		    (index < self->count && index != self->index))
 			continue;
 		snprintf(path, sizeof path, "%s/%s", out, entry->d_name);
-		clear(path, how, err);
-		if (index >= self->count || !how->out)
+		clear(path, index < self->count, how, err);
+		if (!how->only_checks && (index >= self->count || !how->out))
 			rmdir(path);
-		else
-			check_inputs(path, how, err);
 	}
 	closedir(listing);
 }
 
 int lg_output_clear(const char *out, const struct lg_worker *worker, const struct kt_clearing *how, struct kt_err *err)
 {
-	clear(out, how, err);
-	if (worker && worker->count > 0)
+	bool is_worker = worker && worker->count > 0;
+
+	clear(out, !is_worker, how, err);
+	if (is_worker)
 		clear_workers(out, worker, how, err);
-	if (how->out && (!worker || worker->count == 0))
-		check_inputs(out, how, err);
 	return err->code;
 }

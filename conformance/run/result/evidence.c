@@ -220,10 +220,12 @@ int cf_evidence_clear(const char *out, const struct kt_clearing *how, struct kt_
 		cf_path(folder, sizeof folder, "%s/%s", path, entry->d_name);
 		if (entry->d_name[0] != '.' && lstat(folder, &status) == 0 && S_ISDIR(status.st_mode)) {
 			kt_outdir_clear(folder, evidence, how, err);
-			rmdir(folder);
+			if (!how->only_checks)
+				rmdir(folder);
 		}
 	}
 	closedir(failures);
-	rmdir(path);
+	if (!how->only_checks)
+		rmdir(path);
 	return err->code;
 }

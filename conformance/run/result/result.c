@@ -262,25 +262,41 @@ bool cf_rows_show_degradation(json_t *rows)
 	return false;
 }
 
-const char *cf_result_incomplete(json_t *result)
+/* Says so if nothing was tested; else NULL. */
+static const char *untested(json_t *result)
 {
 	size_t judged = 0, selected = 0, tested = 0;
 	json_t *row;
 	size_t i;
 
-	if (cf_flag(result, "interrupted"))
-		return *cf_text(result, "note") ? cf_text(result, "note") : "The run was interrupted.";
 	json_array_foreach(json_object_get(result, "cases"), i, row) {
-		if (json_object_get(row, "unrestored"))
-			return CF_UNRESTORED;
 		judged += cf_verdict_judged(cf_row_verdict(row)) && strcmp(cf_text(row, "family"), CF_CLAIMS) != 0;
 		selected += cf_row_is_selected(row);
 		tested += cf_row_is_selected(row) && cf_verdict_judged(cf_row_verdict(row));
 	}
 	if (judged && selected && !tested)
 		return "None of the selected cases could be tested.";
-	if (!judged)
-		return "No case could be tested.";
+	return judged ? NULL : "No case could be tested.";
+}
+
+bool cf_result_is_whole(json_t *result)
+{
+	return !cf_flag(result, "interrupted") && !cf_flag(result, CF_RUN_ABORTED) && !cf_flag(result, "rerun") &&
+	       !untested(result);
+}
+
+const char *cf_result_incomplete(json_t *result)
+{
+	json_t *row;
+	size_t i;
+
+	if (cf_flag(result, "interrupted"))
+		return *cf_text(result, "note") ? cf_text(result, "note") : "The run was interrupted.";
+	json_array_foreach(json_object_get(result, "cases"), i, row)
+		if (json_object_get(row, "unrestored"))
+			return CF_UNRESTORED;
+	if (untested(result))
+		return untested(result);
 	row = json_array_get(json_object_get(result, "cases"), 0);
 	return strcmp(cf_text(row, "id"), CF_SANITY_CASE) == 0 && cf_row_verdict(row) == CF_UNSUPPORTED &&
 			       !cf_flag(row, CF_WAS_UNTESTED)

@@ -125,6 +125,8 @@ bool cf_rows_show_degradation(json_t *rows);
 #define CF_UNRESTORED "A cluster-wide change could not be reverted."
 /* Why the result cannot count as a pass, whatever its verdicts are, as a sentence; NULL if the run is complete. */
 const char *cf_result_incomplete(json_t *result);
+/* False for a rerun, and for a run that has stopped early or tested nothing. */
+bool cf_result_is_whole(json_t *result);
 
 /* Puts register and counts of all rows into a result. */
 void cf_result_finish(json_t *result, const struct cf_register *reg);
