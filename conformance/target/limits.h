@@ -55,6 +55,7 @@ struct cf_limits {
 	atomic_llong futile_ms[3]; /* of each API with a quota: the longest wait in vain since a request last passed */
 	int64_t quota_wait_ms;	   /* for which set-up and undo wait in that queue; twice as long if patient */
 	atomic_int silent_reads;   /* read-backs in a row that got no response */
+	atomic_bool has_stayed_stale[KC_API_KEYS]; /* a step has waited in vain for this API to show a change */
 	struct cf_effect_record effects;
 	struct cf_crash_watch *crash_watch; /* NULL unless the cluster is shared */
 	const atomic_int *stop;		    /* set by a signal handler, or by that watch; may be NULL */

@@ -8,8 +8,6 @@
 #include "conformance/target/resend.h"
 #include "lib/text/address.h"
 
-enum { SETTLE_WAIT = 10000 };
-
 int cf_level_at(struct cf_link *link)
 {
 	struct kt_err err = {0};
@@ -28,7 +26,7 @@ int cf_level_at(struct cf_link *link)
 
 static int await_level(const struct cf_session *session, struct cf_link *link, int level, struct kt_err *err)
 {
-	int64_t deadline = kc_now_ms() + cf_profile_wait(session->target->profile, SETTLE_WAIT);
+	int64_t deadline = kc_now_ms() + cf_client_patience_ms(session->target->profile);
 
 	while (cf_level_at(link) != level) {
 		char address[KT_ADDRESS_MAX];
@@ -148,5 +146,8 @@ int cf_level_restore(struct cf_undo *undo, struct kt_err *err)
 	if (cf_restore_point_restore(target, point, err))
 		return err->code;
 	/* The next case may ask the controller, too. */
-	return cf_level_await(undo->session, (int)cf_integer(point, "value", 0), err);
+	if (cf_level_await(undo->session, (int)cf_integer(point, "value", 0), err) == 0 &&
+	    cf_restore_point_find(undo, CF_VALIDATION, NULL) >= json_array_size(undo->restore_points))
+		undo->level_updates = 0;
+	return err->code;
 }

@@ -21,7 +21,8 @@ void cf_level_save(struct cf_undo *undo, const struct cf_sent_request *request);
 int cf_levels_await_updates(struct cf_undo *undo, const char *broker, struct kt_err *err);
 /* The same before the restore points of features are compared, if there are any. */
 int cf_levels_confirm(struct cf_undo *undo, struct kt_err *err);
-/* Returns to the saved level, if there is one. */
+/* Returns to the saved level, if there is one. A broker that shows that update has applied the earlier ones, so they
+ * count as confirmed, unless the points of validations were compared without them. */
 int cf_level_restore(struct cf_undo *undo, struct kt_err *err);
 
 #endif

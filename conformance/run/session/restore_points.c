@@ -212,7 +212,7 @@ int cf_restore_point_restore(const struct cf_target *target, json_t *point, stru
 	if (!needs_request(target, point))
 		return 0;
 	json_t *response = ask(target, point, "restore", &why);
-	int64_t deadline = cf_resend_deadline(target->profile->timeout);
+	int64_t deadline = kc_now_ms() + (int64_t)CF_CLIENT_PATIENCE * target->profile->timeout;
 
 	for (struct kt_err unread = {0}; !why.code && !cf_restore_point_holds(target, point, &unread);
 	     kt_err_init(&unread)) {

@@ -163,7 +163,7 @@ static void restore_validations_and_level(struct cf_undo *undo, char *note, size
 	restore_points(undo, CF_VALIDATION, note, size);
 	if (cf_level_restore(undo, &err))
 		note_first(note, size, "%s", err.text);
-	if (unconfirmed.code)
+	if (unconfirmed.code && undo->level_updates > 0)
 		note_first(note, size, "%s", unconfirmed.text);
 }
 

@@ -21,13 +21,34 @@ bool cf_is_redirect(int error, enum cf_role role)
 	return kc_error_action(error) == KC_ACTION_REFRESH && !names_coordinator && error != KW_ERR_NOT_CONTROLLER;
 }
 
-/* Brokers apply changes of topics and configs one after another, so the many jobs of a distant run delay each other. */
-static bool awaits_metadata(const struct cf_step *step)
+/* Returns the API with which the step waits for a change of the cluster's metadata to show, or -1. */
+static int awaited_metadata(const struct cf_step *step)
 {
-	int api = kw_api_key(cf_text(step->args, "api"));
+	int api = step->verb->run == CF_VERB(describe) ? KW_API_DescribeConfigs : kw_api_key(cf_text(step->args, "api"));
 
-	return step->within && (strcmp(step->verb->name, "describe") == 0 || api == KW_API_DescribeConfigs ||
-				api == KW_API_Metadata || api == KW_API_DescribeTopicPartitions);
+	switch (api) {
+	case KW_API_ApiVersions:
+	case KW_API_DescribeAcls:
+	case KW_API_DescribeClientQuotas:
+	case KW_API_DescribeCluster:
+	case KW_API_DescribeConfigs:
+	case KW_API_DescribeTopicPartitions:
+	case KW_API_Metadata:
+		return step->within ? api : -1;
+	default:
+		return -1;
+	}
+}
+
+/* A starved broker applies metadata late, so such a step fails only after a client's patience. Once that has been in
+ * vain, the API is known to be wrong, and later steps save the time. They cannot if the target is slow: brokers apply
+ * changes one after another, so the many jobs of a distant run delay each other. */
+static bool awaits_metadata_patiently(const struct cf_target *target, const struct cf_step *step)
+{
+	int api = awaited_metadata(step);
+
+	return api >= 0 && (target->distance_ms || cf_trail_is_patient(target->limits) ||
+			    (!step->minor && target->limits && !target->limits->has_stayed_stale[api]));
 }
 
 /* Followers delay the high watermark, so a read of a replicated topic may show only a prefix of the log, or an error.
@@ -36,14 +57,13 @@ static bool awaits_metadata(const struct cf_step *step)
 static int patience_ms(const struct cf_target *target, const struct cf_step *step, const struct cf_judgement *j)
 {
 	const struct cf_profile *profile = target->profile;
-	bool is_slow = target->distance_ms || cf_trail_is_patient(target->limits);
 	bool is_replicated = profile->replication_factor > 1 || profile->replication_factor < 0;
 	bool is_throttled = j->is_throttled || j->obstacle == CF_OBSTACLE_THROTTLE;
 	bool may_lag = cf_step_reads_log(step) && (is_throttled || (is_replicated && (j->is_behind || j->error)));
 	bool may_be_loss =
 		cf_kind_is_wrong_data(j->kind) || j->is_about_records || step->verb->run == CF_VERB(endOffset);
 
-	if ((may_lag && may_be_loss) || (is_slow && awaits_metadata(step)))
+	if ((may_lag && may_be_loss) || awaits_metadata_patiently(target, step))
 		return MAX(cf_profile_wait(profile, step->within), cf_client_patience_ms(profile));
 	return cf_profile_wait(profile, may_lag && !step->within ? REPLICATION_MS : step->within);
 }
@@ -100,7 +120,11 @@ bool cf_retry_step(const struct cf_run *run, const struct cf_step *step, const s
 		return cf_retry_over_quota(run->target, kw_api_key(cf_text(step->args, "api")), started_at);
 	if (step->retriable && j->obstacle == CF_OBSTACLE_RETRIABLE)
 		deadline = cf_retry_deadline(run->target, started_at, deadline);
-	return cf_retry_until(deadline);
+	if (cf_retry_until(deadline))
+		return true;
+	if (run->target->limits && !step->minor && awaited_metadata(step) >= 0)
+		run->target->limits->has_stayed_stale[awaited_metadata(step)] = true;
+	return false;
 }
 
 bool cf_misses_aged_data(const struct cf_run *run, const struct cf_step *step, const struct cf_judgement *j)
