@@ -322,13 +322,18 @@ mkdir -p "$dir/blocked/produce.hlog"
 expect 2 'a log that cannot be written' produce -t plain -n 1 --out "$dir/blocked"
 says 'cannot write .*produce.hlog: Is a directory'
 start --port 0 || exit 1
-"$loadgen" produce -b "$bootstrap" -t plain --partitions 1 -r 200 -d 3600 >"$dir/log" 2>&1 &
+expect 0 'a whole result' "$loadgen" produce -b "$bootstrap" -t whole --partitions 1 -n 1 --out "$dir/stopped"
+cp "$dir/stopped/result.json" "$dir/whole.json"
+curl -fsS -X DELETE "$control/v1/requests" >/dev/null
+"$loadgen" produce -b "$bootstrap" -t plain --partitions 1 -r 200 -d 3600 --out "$dir/stopped" >"$dir/log" 2>&1 &
 running=$!
 pids+=("$running")
 await 'it produces' control_holds 'requests?api=Produce' 'length > 0'
 kill -INT "$running"
 wait "$running"
 equal 'stopped by the user' $? 4
+expect 2 'a mistyped load after that' produce --bogus --out "$dir/stopped"
+check 'the whole result is kept' cmp "$dir/whole.json" "$dir/stopped/previous/result.json"
 
 # ---- the slow broker of the beginning --------------------------------------------------------------------------------
 

@@ -79,8 +79,11 @@ cp "$out/result.json" "$dir/bad.json"
 expect 0 'known failures pass with a baseline' run --baseline "$dir/bad.json"
 status 'but stay visible' group-admin broken
 check 'JUnit passes too' grep -q '^<testsuites .* failures="0" errors="0"' "$out/junit.xml"
-expect 0 'a run reads the last result before it replaces it' run --baseline "$out/result.json"
 cp "$out/result.json" "$dir/next.json"
+expect 2 'a run never replaces its baseline' run --baseline "$out/result.json"
+check 'which stays' cmp "$out/result.json" "$dir/next.json"
+expect 2 'nor takes the last result for one' run --baseline "$out/previous/result.json"
+says 'previous/result.json, which is an input'
 expect 0 'that result is a baseline too' run --baseline "$dir/next.json"
 expect 1 'a baseline does not excuse --require' run --baseline "$dir/bad.json" --require group-admin
 rules "$(rejects ListTransactions)" "$(rejects ListPartitionReassignments)"

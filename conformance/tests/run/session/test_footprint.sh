@@ -65,12 +65,21 @@ check 'replaces them' [ ! -e "$out/previous" ]
 expect 3 'a rerun on an unreachable target' "$c" run -b 127.0.0.1:1 --rerun "$out/result.json" --out "$out"
 equal 'keeps the file that it has read' "$(files)|$(files previous)" "|$earlier"
 mv "$out"/previous/* "$out"
+sum=$(cksum <"$out/result.json")
 expect 1 'a rerun into the same directory' run --rerun "$out/result.json" --out "$out"
 equal 'keeps no other format' "$(files)" './failures ./failures/records.crc.mismatch@v9 ./report.html ./result.json'
-check 'and nothing earlier' [ ! -e "$out/previous" ]
-expect 0 'a baseline there is read first' run --only records.crc.mismatch@v9 --baseline "$out/result.json" --out "$out"
-says '0 newly failing, .* 1 known'
+is_kept() { equal "$1" "$(files previous | sed 's| ./rerun.json||') $(cksum <"$out/previous/result.json")" "$earlier $sum"; }
+is_kept 'but the whole result'
+cp "$out/result.json" "$dir/fragment.json"
+expect 1 'a rerun of that rerun' run --rerun "$out/result.json" --out "$out"
+is_kept 'keeps it too'
+check 'and its own input' cmp "$out/previous/rerun.json" "$dir/fragment.json"
+expect 0 "a page for that fragment" "$c" report "$out/result.json" --out "$out"
+expect 4 'a run that tests nothing' run --only records.crc.mismatch@v9 --skip 'records.*' --out "$out"
+expect 2 'and then a mistyped one' run --only typo --out "$out"
+is_kept 'do not replace it'
 expect 0 'a passing run' run "${all[@]}" --only 'sanity.*'
+check 'is whole' [ ! -e "$out/previous" ]
 equal 'keeps no failure' "$(files)" './junit.xml ./report.html ./result.json ./result.tap'
 expect 0 'nothing to rerun' run --rerun "$out/result.json" --out "$out"
 equal 'leaves that result complete' "$(files)" './junit.xml ./report.html ./result.json ./result.tap'
@@ -92,7 +101,7 @@ equal 'remove nothing' "$(files)" './junit.xml ./report.html ./result.json ./res
 expect 2 'report without a result' "$c" report --out "$out"
 equal 'removes only its page' "$(files)" './junit.xml ./result.json ./result.tap'
 expect 2 'a misspelt option' run --baselin="$out/result.json" --out "$out"
-equal 'keeps the file that it names' "$(files)" './result.json'
+equal 'keeps the file that it names' "$(files)" './junit.xml ./result.json ./result.tap'
 mkdir -p "$out/failures/a"
 echo mine | tee "$out"/{junit.xml,summary.md,report.html,result.json,failures/a/{case.json,case.json.bak}} >/dev/null
 expect 3 "a directory with another program's reports" "$c" run -b 127.0.0.1:1 "${all[@]}"

@@ -48,6 +48,22 @@ rules
 expect 0 'and then checks the level' "$build/conformance" cleanup -b "$bootstrap" --force
 says 'metadata.version, to be restored to level 27'
 
+rules '{"match": {"api": "IncrementalAlterConfigs"}, "action": {"ackWithoutApply": true}}'
+expect 0 'a level that was restored and read back needs no other proof' "$build/conformance" replay "$dir/bare.json" \
+	-b "$bootstrap" --profile "$dir/hasty.json"
+rules
+is_at 27
+
+# The broker acknowledges a config, and shows it only after the step's own time.
+jq -n '{id: "mine.late", title: "T", topics: {topic: {}}, steps: [
+	{describe: {resource: "topic:${topic}", keys: ["retention.ms"]}, within: 1,
+	 expect: {body: {configs: [{value: "86400002"}]}}}]}' >"$dir/late.json"
+rules '{"match": {"api": "DescribeConfigs", "fields": {"resources.configurationKeys": "retention.ms"}, "nth": 6},
+	"action": {"set": {"results.configs.value": "86400002"}}}'
+expect 0 'a config that shows late' "$build/conformance" replay "$dir/late.json" -b "$bootstrap"
+rules
+expect 1 'and one that never does' "$build/conformance" replay "$dir/late.json" -b "$bootstrap" --profile "$dir/hasty.json"
+
 # The versions of ApiVersions that show levels begin to fail during the case's first step.
 jq '.steps = [{send: {api: "ListTransactions", body: {}}, expect: {}}] + .steps' "$dir/bare.json" >"$dir/blind.json"
 rules '{"match": {"api": "ListTransactions"}, "action": {"hold": true}}'
