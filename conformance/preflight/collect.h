@@ -32,4 +32,12 @@ void cf_collect_controllers(struct cf_collector *collector);
 /* Adds the argument of --properties, "[ID:]FILE". Its values replace those of the running node. */
 int cf_collect_properties(struct cf_collector *collector, const char *argument, struct kt_err *err);
 
+/* collect_quorum.c */
+
+/* NULL unless the cluster describes exactly one quorum, without an error. */
+const struct kw_DescribeQuorumResponse *cf_collect_describe_quorum(struct cf_collector *collector);
+/* Finds the voters that follow the metadata log, from a first description on. That is NULL if the request has failed.
+ */
+void cf_collect_voters(struct cf_collector *collector, const struct kw_DescribeQuorumResponse_PartitionData *first);
+
 #endif

@@ -280,15 +280,9 @@ static void read_controller(struct cf_collector *collector, int32_t id, const ch
 static const struct kw_DescribeQuorumResponse_PartitionData *read_quorum(struct cf_collector *collector)
 {
 	struct cf_snapshot *snapshot = collector->snapshot;
-	struct kw_DescribeQuorumRequest_PartitionData partition = {0};
-	struct kw_DescribeQuorumRequest_TopicData topic = {.topicName = kw_str("__cluster_metadata"),
-							   .partitions = {&partition, 1}};
-	struct kw_DescribeQuorumRequest request = {.topics = {&topic, 1}};
-	const struct kw_DescribeQuorumResponse *response = cf_collect_call(
-		collector, (struct kc_request){.api = KW_API_DescribeQuorum, .body = &request}, &(struct kt_err){0});
+	const struct kw_DescribeQuorumResponse *response = cf_collect_describe_quorum(collector);
 
-	if (!response || kc_first_error(KW_API_DescribeQuorum, response) || response->topics.n != 1 ||
-	    response->topics.v->partitions.n != 1)
+	if (!response)
 		return NULL;
 	const struct kw_DescribeQuorumResponse_PartitionData *quorum = response->topics.v->partitions.v;
 
@@ -377,4 +371,6 @@ void cf_collect_controllers(struct cf_collector *collector)
 		read_voters(collector, voters);
 	if (quorum)
 		read_registered(collector, quorum);
+	if (quorum || snapshot->has_static_quorum)
+		cf_collect_voters(collector, quorum);
 }

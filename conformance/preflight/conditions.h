@@ -49,7 +49,7 @@ const char *cf_inherited_pool_size(const struct cf_upgrade *upgrade, const struc
 
 /* if_cluster.c */
 cf_condition cf_if_zookeeper, cf_if_old_metadata_version, cf_if_voters_missing, cf_if_early_jbod;
-cf_condition cf_if_transactions_span_brokers;
+cf_condition cf_if_transactions_span_brokers, cf_if_quorum_has_no_spare_voter;
 
 /* if_finalizing.c */
 cf_condition cf_if_quorum_becomes_dynamic, cf_if_node_is_retired, cf_if_no_downgrade;

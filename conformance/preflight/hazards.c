@@ -91,7 +91,12 @@ static const struct cf_hazard hazards[] = {
 	 .effect = "A producer will get INVALID_TIMESTAMP, because its records are stamped more than one hour ahead.",
 	 .remedy = "Correct the producer's timestamps, or keep today's limit:"},
 
-	/* A partition is unavailable, or will be while one broker restarts. */
+	/* The quorum or a partition is unavailable, or will be while one node restarts. */
+	{"no-spare-voter", cf_if_quorum_has_no_spare_voter, "controller quorum", .severity = CF_BLOCKER,
+	 .effect = "The cluster will have no active controller while a voter restarts, because the quorum needs all "
+		   "voters that are caught up for its majority.",
+	 .remedy = "Start or repair the other voters, and wait until they have caught up. A quorum of two needs a "
+		   "third voter."},
 	{"offline-partition", cf_if_partition_has_no_leader, "leader", .severity = CF_BLOCKER,
 	 .effect = "These partitions are already offline, because they have no leader.",
 	 .remedy = "Start the brokers that have their replicas before you restart another."},

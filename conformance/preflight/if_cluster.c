@@ -51,6 +51,27 @@ void cf_if_voters_missing(struct cf_upgrade *upgrade)
 	}
 }
 
+/* The restart of a cluster's only controller is an outage in any case. */
+void cf_if_quorum_has_no_spare_voter(struct cf_upgrade *upgrade)
+{
+	struct cf_snapshot *snapshot = upgrade->snapshot;
+	const char *behind = "";
+	int voters = 0, caught_up = 0;
+
+	CF_EACH (node, snapshot->nodes) {
+		voters += node->is_voter;
+		caught_up += node->is_caught_up;
+		if (node->is_voter && !node->is_caught_up)
+			behind = cf_snapshot_text(snapshot, "%s; voter %d is down or behind", behind, node->id);
+	}
+	int majority = voters / 2 + 1;
+
+	if (voters > 1 && caught_up <= majority)
+		found_in_cluster(upgrade,
+				 cf_snapshot_text(snapshot, "%d of %d voters are caught up, and a majority needs %d%s",
+						  caught_up, voters, majority, behind));
+}
+
 void cf_if_early_jbod(struct cf_upgrade *upgrade)
 {
 	const struct fb_configdef *def = fb_configdef_find(upgrade->target, FB_BROKER, kw_str(upgrade->hazard->config));

@@ -36,6 +36,7 @@ struct cf_server {
 	int32_t id;
 	bool is_broker, is_controller;
 	bool leads_quorum, was_dialed; /* the latter: on its controller listener */
+	bool is_voter, is_caught_up;   /* the latter: a voter that follows the metadata log */
 	bool is_known;		       /* all its static configs were read, from the node or from a whole file */
 	const char *failure;	       /* why the node could not be read, or NULL */
 	const char *file;	       /* from --properties, or NULL */

@@ -163,6 +163,26 @@ holds "$result" ".findings[1] | .id == \"retired-broker\" and .resources == [\"b
 says "^    # only if it will never return: kafka-cluster.sh unregister --bootstrap-server .* --id $retired$"
 
 start --port 0 --release 3.9 --nodes 3 || exit 1
+# with_voters TIME...: brokers 1, 2, ... are further voters, which were last caught up at these times.
+with_voters() {
+	local at='topics[0].partitions[0].currentVoters' id=0 hex='' time
+	for time; do
+		id=$((id + 1))
+		hex+=$(printf '%08x%032x%016x%016x%016x00' $id 0 1000000 "$time" "$time")
+	done
+	rules '{"match": {"api": "DescribeQuorum"}, "action": {"edits": [
+		{"edit": "set-length", "at": "'"$at"'", "value": '$(($# + 1))'},
+		{"edit": "insert", "at": "'"${at}[0]"'", "hex": "'"$hex"'"}]}}'
+}
+later=$(((EPOCHSECONDS + 86400) * 1000)) earlier=$(((EPOCHSECONDS - 60) * 1000))
+with_voters $later $later
+preflight 0 'three voters that follow the log'
+with_voters $later $earlier
+preflight 1 'one of them is behind'
+holds "$result" '.findings[0] | .id == "no-spare-voter" and
+	.detail == "cluster: 2 of 3 voters are caught up, and a majority needs 2; voter 2 is down or behind"'
+with_voters $later
+preflight 1 'a quorum of two'
 rules '{"match": {"api": "ApiVersions"}, "action": {"delay": 900}}'
 preflight 0 'three brokers that are slow to connect'
 holds "$result" '.checked.brokers == 3'
