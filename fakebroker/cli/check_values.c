@@ -55,6 +55,20 @@ static int reject(void *arg, const char *name, const char *message)
 	return fb_check_reject(layer->g, place ? place : &unset, message);
 }
 
+static int leave_unchecked(void *arg, const char *name, const char *reason, bool is_doubt)
+{
+	const struct layer *layer = arg;
+	struct fb_check *check = layer->g->check;
+	const struct place *set = find(layer, kw_str(name));
+	const struct place unset = {
+		.scope = layer->scope, .resource = layer->resource, .isStatic = true, .name = kw_str(name)};
+
+	if (fb_check_add_unchecked(layer->g, set ? set : &unset, reason) < 0)
+		return KT_ENOMEM;
+	check->unjudged[check->nunjudged - 1].is_note = !is_doubt;
+	return 0;
+}
+
 static int check_layer(struct layer *layer, bool fragment)
 {
 	struct gather *g = layer->g;
@@ -67,7 +81,9 @@ static int check_layer(struct layer *layer, bool fragment)
 						 .arg = layer,
 						 .patch_release = g->check->process.settings.release};
 
-	return fb_startup_check(&config) < 0 ? kt_fail(g->err, KT_ENOMEM, "out of memory") : 0;
+	if (fb_startup_check(&config) < 0 || (!fragment && fb_startup_check_security(&config, leave_unchecked) < 0))
+		return kt_fail(g->err, KT_ENOMEM, "out of memory");
+	return 0;
 }
 
 /* A likely hazard depends on something that the files do not show. */

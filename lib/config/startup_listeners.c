@@ -43,11 +43,6 @@ static bool ports_collide(const struct endpoint *a, const struct endpoint *b)
 	       !(is_address(AF_INET6, a->host) && is_address(AF_INET, b->host));
 }
 
-static bool is_sasl(struct kw_str protocol)
-{
-	return same_name(protocol, kw_str("SASL_SSL")) || same_name(protocol, kw_str("SASL_PLAINTEXT"));
-}
-
 static bool is_secure(struct kw_str protocol)
 {
 	return is_sasl(protocol) || same_name(protocol, kw_str("SSL"));
@@ -440,11 +435,7 @@ static void check_roles(struct node *node)
 
 void fb_startup_check_listeners(struct node *node)
 {
-	node->roles = get_list(node, ROLES);
-	node->listeners = get_list(node, LISTENERS);
-	node->advertised = get_list(node, ADVERTISED);
-	node->controllers = get_list(node, CONTROLLER_NAMES);
-	node->protocols = get_list(node, PROTOCOL_MAP);
+	read_lists(node);
 	check_required(node);
 	check_protocol_map(node);
 	check_endpoints(node, &node->listeners, true);

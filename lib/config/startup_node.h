@@ -169,6 +169,20 @@ static inline bool is_host(struct kw_str host)
 	return true;
 }
 
+static inline bool is_sasl(struct kw_str protocol)
+{
+	return same_name(protocol, kw_str("SASL_SSL")) || same_name(protocol, kw_str("SASL_PLAINTEXT"));
+}
+
+static inline void read_lists(struct node *node)
+{
+	node->roles = get_list(node, ROLES);
+	node->listeners = get_list(node, LISTENERS);
+	node->advertised = get_list(node, ADVERTISED);
+	node->controllers = get_list(node, CONTROLLER_NAMES);
+	node->protocols = get_list(node, PROTOCOL_MAP);
+}
+
 /* Reads the node's roles and listeners, and checks them. */
 void fb_startup_check_listeners(struct node *node);
 

@@ -27,4 +27,10 @@ bool fb_startup_ignores(struct kw_str name);
 /* Returns 0, whether or not rules are broken, or KT_ENOMEM. */
 int fb_startup_check(const struct fb_startup_config *config);
 
+/* Reports a config whose effect the node's configs do not decide. `reason` follows "because". Unless it is a doubt,
+ * nothing suggests a mistake. Returns 0 or KT_ENOMEM. */
+typedef int fb_startup_unchecked_fn(void *arg, const char *name, const char *reason, bool is_doubt);
+/* The same as fb_startup_check() for the SASL and TLS configs of a whole server.properties. */
+int fb_startup_check_security(const struct fb_startup_config *config, fb_startup_unchecked_fn *unchecked);
+
 #endif

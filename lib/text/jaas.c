@@ -112,7 +112,7 @@ static int read_options(struct kt_jaas *jaas, struct reader *reader, struct kt_e
 			return kt_fail(err, KT_ESYNTAX,
 				       "JAAS option %zu is not of the form NAME=\"VALUE\"; a quote inside a value must "
 				       "be escaped with a backslash", jaas->n + 1);
-		jaas->v[jaas->n++] = (struct kt_jaas_option){name, value};
+		jaas->v[jaas->n++] = (struct kt_jaas_option){name, value, reader->quoted};
 	}
 	if (!name)
 		return kt_fail(err, KT_ESYNTAX, "the JAAS entry is not terminated by a semicolon");

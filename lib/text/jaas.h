@@ -8,10 +8,13 @@
 #ifndef KASSAY_TEXT_JAAS_H
 #define KASSAY_TEXT_JAAS_H
 
+#include <stdbool.h>
+
 #include "lib/text/err.h"
 
 struct kt_jaas_option {
 	const char *name, *value;
+	bool is_quoted;                /* the value */
 };
 
 struct kt_jaas {

@@ -30,6 +30,33 @@ properties 1 'pin=\[hidden\]: Invalid value \[hidden\]' pin=swordfish
 run --json --properties "$dir/server.properties" >"$dir/result.json"
 holds "$dir/result.json" '.offenders[0].value == "[hidden]"'
 
+# SASL and TLS. Kafka 4.4.0 exits on each file that gives 1 here.
+# secured STATUS OUTPUT CONTROLLER-PROTOCOL INTER-BROKER-PROTOCOL SETTING...
+secured() {
+	properties "$1" "$2" process.roles=broker,controller listeners=B://:9092,C://:9093 controller.listener.names=C \
+		inter.broker.listener.name=B "listener.security.protocol.map=C:$3,B:$4" "${@:5}"
+}
+jaas=listener.name.c.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule
+login=(SASL_PLAINTEXT PLAINTEXT sasl.enabled.mechanisms=PLAIN "$jaas required username=u password=p user_u=p;")
+secured 1 'default controller SASL mechanism GSSAPI must be included in sasl.enabled.mechanisms' "${login[@]}"
+secured 4 'a controller may start although' "${login[@]}" process.roles=controller listeners=C://:9093
+login+=(sasl.mechanism.controller.protocol=PLAIN)
+secured 0 'jaas.config was not checked, because .* no login was tried' "${login[@]}"
+secured 0 'only if the JVM has a JAAS file' "${login[@]:0:3}" "${login[4]}"
+secured 1 'not terminated by a semicolon' "${login[@]}" "$jaas required"
+secured 1 'begins with a digit needs quotes' "${login[@]}" "$jaas required username=u password=1 user_u=1;"
+secured 1 'no login module .*PlanLoginModule' "${login[@]}" "${jaas/PlainL/PlanL} required;"
+secured 1 '=\[hidden\]: .*no option user_NAME accepts' "${login[@]}" "$jaas required username=u password=p user_u=q;"
+tls=(PLAINTEXT SSL ssl.keystore.location=/k ssl.keystore.password=p)
+secured 0 'listener.name.b.ssl.\* was not checked' "${tls[@]}" \
+	'ssl.principal.mapping.rules=RULE:^CN=(.*),O=x/y/L,DEFAULT'
+secured 1 'listener B: it has neither this config nor ssl.keystore.key' "${tls[@]:0:2}"
+secured 1 'needs ssl.keystore.password' "${tls[@]:0:3}"
+secured 1 'the type PEM has no password' "${tls[@]}" listener.name.b.ssl.keystore.type=PEM
+secured 1 'needs ssl.truststore.location' "${tls[@]}" ssl.truststore.password=p
+secured 1 'a rule must be DEFAULT or' "${tls[@]}" ssl.principal.mapping.rules=RULE:foo
+secured 4 'ssl.protocol was not checked' "${tls[@]}" ssl.protocol=TLS1.2
+
 # The hazards that preflight knows too.
 zookeeper=authorizer.class.name=kafka.security.authorizer.AclAuthorizer
 properties 1 ':6: .*keeps its ACLs in ZooKeeper.*Change to .*StandardAuthorizer' $zookeeper
@@ -44,7 +71,8 @@ handler=listener.name.sasl_ssl.oauthbearer.sasl.server.callback.handler.class
 oauth=('listener.security.protocol.map=CONTROLLER:SSL,SASL_SSL:SASL_SSL'
 	listeners=SASL_SSL://:9092 inter.broker.listener.name=SASL_SSL sasl.enabled.mechanisms=OAUTHBEARER
 	sasl.mechanism.inter.broker.protocol=OAUTHBEARER sasl.oauthbearer.jwks.endpoint.url=file:///keys
-	"$handler=$package.OAuthBearerValidatorCallbackHandler" sasl.oauthbearer.expected.issuer=i)
+	"$handler=$package.OAuthBearerValidatorCallbackHandler" sasl.oauthbearer.expected.issuer=i
+	ssl.keystore.type=PEM ssl.keystore.location=/key)
 properties 1 'without an expected audience.*sasl_ssl.sasl.oauthbearer.allow.unverified.audience=true' "${oauth[@]}"
 expect 4 'which 4.3 does not need' run --release 4.3 --properties "$dir/server.properties"
 properties 4 'allowed.urls' "${oauth[@]}" sasl.oauthbearer.expected.audience=a
