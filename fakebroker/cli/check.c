@@ -8,6 +8,7 @@
 #include "fakebroker/cli/check_providers.h"
 #include "fakebroker/cli/configure.h"
 #include "fakebroker/cli/describe_output.h"
+#include "fakebroker/cli/hook_names.h"
 #include "fakebroker/cli/listeners.h"
 #include "fakebroker/cli/load.h"
 #include "fakebroker/cluster/acls.h"
@@ -190,7 +191,8 @@ static int take(void *arg, const struct fb_given *given, struct kt_err *err)
 	struct kw_str value = kw_str(given->value);
 	struct place place = {.scope = FB_BROKER, .resource = resource_of(g, given->node), .isStatic = true,
 			      .name = given->name, .file = given->file, .line = given->line,
-			      .value = value, .given = true, .hidden = fb_given_is_provided(given, &g->properties)};
+			      .value = value, .given = true,
+			      .hidden = fb_given_is_provided(given, &g->check->process.properties)};
 	const struct place *added;
 
 	if (check_node(g, given, err) < 0)
@@ -315,7 +317,7 @@ static bool names_nodes(const struct fb_check *check, const struct fb_settings *
 static int gather(struct gather *g, const struct fb_settings *settings)
 {
 	bool by_files = !names_nodes(g->check, settings);
-	struct fb_properties_files *files = &g->properties;
+	struct fb_properties_files *files = &g->check->process.properties;
 	int code = fb_properties_load(files, &settings->properties, by_files, g->err);
 
 	g->by_files = by_files && (settings->properties.n || settings->described.n);
@@ -336,7 +338,6 @@ static int gather(struct gather *g, const struct fb_settings *settings)
 			code = add_broker(g, g->cluster->nodes[i].id, true);
 	for (size_t i = 0; !code && i < files->n; i++)
 		code = check_startup(g, &files->v[i]);
-	fb_properties_fini(files);
 	return code;
 }
 
@@ -582,6 +583,8 @@ int fb_check(struct fb_check *check, const struct fb_settings *settings, struct 
 	if (settings->scenario && fb_scenario_populate(&check->process.scenario, g.cluster, FB_NO_LEVEL, err) < 0)
 		return err->code;
 	if (fb_load(g.cluster, settings, err) < 0 || fb_add_scram_users(g.cluster, settings, err) < 0)
+		return err->code;
+	if (!g.by_files && fb_check_hook_names(&check->process, err) < 0)
 		return err->code;
 	if (find_offenders(&g) < 0 || fb_check_described_values(&g) < 0 || find_unjudged(&g) < 0)
 		return err->code;

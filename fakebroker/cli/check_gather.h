@@ -37,9 +37,8 @@ struct gather {
 	struct broker *brokers;		/* each once */
 	size_t nbrokers;
 	const struct fb_properties_files *files; /* that say which nodes there are; NULL: the cluster's */
-	struct fb_properties_files properties;
-	int32_t controller;    /* whose view topics inherit from */
-	struct kw_str *topics; /* of descriptions */
+	int32_t controller;			 /* whose view topics inherit from */
+	struct kw_str *topics;			 /* of descriptions */
 	size_t ntopics;
 	const char *file; /* that is being read */
 	struct kt_err *err;

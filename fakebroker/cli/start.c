@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "fakebroker/cli/config_rules.h"
+#include "fakebroker/cli/hook_names.h"
 #include "fakebroker/cli/listeners.h"
 #include "fakebroker/cli/upstream.h"
 #include "fakebroker/cli/load.h"
@@ -316,14 +317,12 @@ int fb_check_classes(struct fb_broker_process *process, struct kt_err *err)
 	return err->code;
 }
 
-/* An observer that fails is replaced, but a name that means nothing is the user's mistake. */
 static int start_observers(struct fb_broker_process *process, struct kt_err *err)
 {
 	int32_t node;
 
-	if (fb_cluster_find_observers(process->cluster, &node, err) == 0)
-		return fb_cluster_observe(process->cluster, NULL, NULL, NULL, false, err);
-	blame_classes(process, node, "observer.class.name", err);
+	if (fb_cluster_start_observers(process->cluster, &node, err) < 0)
+		blame_classes(process, node, "observer.class.name", err);
 	return err->code;
 }
 
@@ -348,7 +347,7 @@ int fb_bring_up(struct fb_broker_process *process, struct kt_err *err)
 	if (settings->scenario &&
 	    fb_scenario_populate(&process->scenario, cluster, cluster->levels.v[FB_METADATA_VERSION], err) < 0)
 		return err->code;
-	if (fb_load(cluster, settings, err) < 0)
+	if (fb_load(cluster, settings, err) < 0 || fb_check_hook_names(process, err) < 0)
 		return err->code;
 	return settings->check ? fb_check_classes(process, err) : start_observers(process, err);
 }

@@ -229,8 +229,9 @@ int fb_cluster_observe(struct fb_cluster *cluster, const char *classes, const ch
 /* Can the classes be had, or with NULL those that each broker is configured with? If not, *node is the broker. Under no
  * lock. */
 int fb_cluster_observe_check(struct fb_cluster *cluster, const char *classes, int32_t *node, struct kt_err *err);
-/* The same for the configured classes, which are only looked for and not created. */
-int fb_cluster_find_observers(struct fb_cluster *cluster, int32_t *node, struct kt_err *err);
+/* Gives every broker its configured observer when the process starts. Only a plugin's own failure is put up with; for
+ * any other, *node is the broker. */
+int fb_cluster_start_observers(struct fb_cluster *cluster, int32_t *node, struct kt_err *err);
 void fb_cluster_close_observers(struct fb_cluster *cluster);
 /* A strict fb_cluster_observe() for A/B measurements. Observers that were installed with a non-zero id are parked
  * instead of closed when another id replaces them, and return with their state with their id. One list is parked. */

@@ -12,7 +12,7 @@ struct lookup {
 	const char *mode;            /* in place of observer.mode, or NULL */
 	const json_t *options;       /* texts by the rest of their names behind "observer.": before the
 					configuration's; or NULL */
-	bool strict, trial;
+	bool strict, trial, startup;
 	struct kw_arena arena;
 };
 
@@ -26,6 +26,8 @@ static const char *config(void *arg, const char *name)
 		return lookup->trial ? "true" : NULL;
 	if (strcmp(name, FB_OBSERVER_STRICT) == 0)
 		return lookup->strict ? "true" : NULL;
+	if (strcmp(name, FB_OBSERVER_STARTUP) == 0)
+		return lookup->startup ? "true" : NULL;
 	if (lookup->mode && strcmp(name, "observer.mode") == 0)
 		return lookup->mode;
 	if (strncmp(name, FB_OBSERVER_PREFIX, strlen(FB_OBSERVER_PREFIX)) == 0) {
@@ -57,6 +59,7 @@ struct wanted {
 	const json_t *options;
 	bool strict, trial;
 	int64_t keep;
+	int32_t *starting;           /* at startup: gets the broker whose observer is being made; else NULL */
 };
 
 /* classes and mode NULL: those of the configuration. Nothing is made, and *out is NULL, when `present` already is what
@@ -68,11 +71,13 @@ static int make(struct fb_cluster *cluster, int32_t node, const struct wanted *w
 	const char *classes = wanted->classes;
 	struct kt_err why = {0};
 	struct lookup lookup = {.cluster = cluster, .node = node, .mode = wanted->mode, .options = wanted->options,
-				.strict = wanted->strict, .trial = wanted->trial};
+				.strict = wanted->strict, .trial = wanted->trial, .startup = wanted->starting != NULL};
 	struct fb_hook_env env = {config, fb_hook_line, &lookup, cluster->plugins};
 	int code = 0;
 
 	*out = NULL;
+	if (wanted->starting)
+		*wanted->starting = node;
 	kw_arena_init(&lookup.arena, 0);
 	if (!classes)
 		classes = config(&lookup, "observer.class.name");
@@ -102,23 +107,6 @@ int fb_cluster_observe_check(struct fb_cluster *cluster, const char *classes, in
 		fb_observer_unref(made);
 	}
 	return why.code ? kt_fail(err, why.code, "%s", why.text) : 0;
-}
-
-int fb_cluster_find_observers(struct fb_cluster *cluster, int32_t *node, struct kt_err *err)
-{
-	for (size_t i = 0; i + 1 < cluster->nnodes && !err->code; i++) {
-		struct lookup lookup = {.cluster = cluster, .node = cluster->nodes[i].id};
-		const struct fb_hook_env env = {config, NULL, &lookup, cluster->plugins};
-		const char *classes;
-
-		*node = lookup.node;
-		kw_arena_init(&lookup.arena, 0);
-		classes = config(&lookup, "observer.class.name");
-		if (classes)
-			fb_observer_find_classes(classes, &env, err);
-		kw_arena_fini(&lookup.arena);
-	}
-	return err->code;
 }
 
 static int64_t shutdown_timeout(const struct fb_cluster *cluster, const struct fb_node *node)
@@ -258,13 +246,18 @@ static int observe(struct fb_cluster *cluster, const struct wanted *wanted, stru
 int fb_cluster_observe(struct fb_cluster *cluster, const char *classes, const char *mode, const json_t *options,
 		       bool strict, struct kt_err *err)
 {
-	return observe(cluster, &(struct wanted){classes, mode, options, strict, false, 0}, err);
+	return observe(cluster, &(struct wanted){classes, mode, options, strict, false, 0, NULL}, err);
+}
+
+int fb_cluster_start_observers(struct fb_cluster *cluster, int32_t *node, struct kt_err *err)
+{
+	return observe(cluster, &(struct wanted){.starting = node}, err);
 }
 
 int fb_cluster_observe_kept(struct fb_cluster *cluster, int64_t keep, const char *classes, const char *mode,
 			    const json_t *options, struct kt_err *err)
 {
-	return observe(cluster, &(struct wanted){classes, mode, options, true, false, keep}, err);
+	return observe(cluster, &(struct wanted){classes, mode, options, true, false, keep, NULL}, err);
 }
 
 void fb_cluster_close_observers(struct fb_cluster *cluster)

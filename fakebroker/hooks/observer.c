@@ -78,8 +78,9 @@ static const struct kassay_observer_class *class_of(const struct watcher *watche
 	return &watcher->ref.class->observer;
 }
 
-/* entry: NULL if it is too long. */
-static int try_create(struct watcher *watcher, const char *entry, const struct fb_hook_env *env, struct kt_err *err)
+/* entry: NULL if it is too long. *is_own_failure: the class has failed, and not the user who named it. */
+static int try_create(struct watcher *watcher, const char *entry, const struct fb_hook_env *env, bool *is_own_failure,
+		      struct kt_err *err)
 {
 	char text[512] = "";
 	struct kassay_text why = {text, sizeof text};
@@ -96,7 +97,9 @@ static int try_create(struct watcher *watcher, const char *entry, const struct f
 		if (!other->fallback && strcmp(class_of(other)->name, class->name) == 0)
 			return kt_fail(err, KT_EUSAGE, "the observer is listed twice");
 	fb_host_init(&watcher->host, env, FB_OBSERVER_PREFIX, class->name);
-	if (class->create && class->create(&watcher->host.host, &watcher->instance, &why) != 0) {
+	rc = class->create ? class->create(&watcher->host.host, &watcher->instance, &why) : 0;
+	if (rc != 0) {
+		*is_own_failure = watcher->ref.handle || rc == FB_DELIBERATE_FAILURE;
 		fb_utf8_mend(text);
 		return kt_fail(err, KT_EPLUGIN, "%s", *text ? text : "create() failed");
 	}
@@ -108,12 +111,18 @@ static int create(struct watcher *watcher, const char *entry, const struct fb_ho
 		  struct kt_err *failure)
 {
 	struct kt_err why = {0};
-	int rc = try_create(watcher, entry, env, &why);
+	bool is_own_failure = false;
+	int rc = try_create(watcher, entry, env, &is_own_failure, &why);
 
 	if (rc < 0) {
+		bool is_refused = !is_own_failure && (!entry || *entry) && env->config &&
+				  env->config(env->arg, FB_OBSERVER_STARTUP);
+
 		entry = entry ? entry : "";
 		fb_utf8_mend(why.text);
-		if (!env->config || !env->config(env->arg, FB_OBSERVER_STRICT))
+		if (is_refused)
+			err = failure;
+		else if (!env->config || !env->config(env->arg, FB_OBSERVER_STRICT))
 			fb_hook_log(env, KASSAY_ERROR,
 				    "cannot create observer '%s', so NoOpObserver is used instead: %s", entry,
 				    why.text);
@@ -134,7 +143,7 @@ static int create(struct watcher *watcher, const char *entry, const struct fb_ho
 	watcher->produce = class_of(watcher)->observe_produce;
 	if (class_of(watcher)->struct_size > offsetof(struct kassay_observer_class, wants_messages))
 		watcher->wants_messages = class_of(watcher)->wants_messages;
-	return 0;
+	return failure->code;
 }
 
 static fb_queue_deliver deliver;
@@ -179,19 +188,6 @@ static bool is_idle(const struct fb_observer *observer)
 		if (observer->watchers[i].queue || class_of(&observer->watchers[i])->record != fb_no_op_record)
 			return false;
 	return true;
-}
-
-int fb_observer_find_classes(const char *classes, const struct fb_hook_env *env, struct kt_err *err)
-{
-	char entry[4096];
-
-	for (int more; !err->code && (more = kv_list_next(&classes, entry, sizeof entry)) != 0;) {
-		struct fb_class_ref ref = {0};
-
-		if (more > 0 && *entry && fb_class_find(FB_HOOK_OBSERVER, entry, env, &ref, err) == 0)
-			fb_class_release(&ref);
-	}
-	return err->code;
 }
 
 int fb_observer_new(const char *classes, const struct fb_hook_env *env, struct fb_observer **out, struct kt_err *err)

@@ -21,6 +21,9 @@
 #define FB_OBSERVER_TRIAL "kit.observer.trial"
 /* A config that is set if the caller reports an observer that cannot be created, so that it is not logged too. */
 #define FB_OBSERVER_STRICT "kit.observer.strict"
+/* A config that is set while the process starts. Then only a blank entry and a plugin's own failure become
+ * NoOpObserver, and any other entry that cannot be created is an error. */
+#define FB_OBSERVER_STARTUP "kit.observer.startup"
 
 /* observer.queue.entries: its default, and the most that it may be. */
 enum { FB_QUEUE_ENTRIES = 10000, FB_QUEUE_ENTRIES_MAX = 1000000 };
@@ -36,8 +39,6 @@ struct fb_observer;
  * too, with an observer that works. What cannot be put up with is told in err instead: KT_ENOMEM, KT_ERANGE (of
  * observer.queue.entries), KT_ESYS (no thread for a queue). *out has one reference. */
 int fb_observer_new(const char *classes, const struct fb_hook_env *env, struct fb_observer **out, struct kt_err *err);
-/* Whether every entry of such a list names a class, without creating one. Fails as fb_class_find() does. */
-int fb_observer_find_classes(const char *classes, const struct fb_hook_env *env, struct kt_err *err);
 
 /* Where the observer that is in force is found: a pointer with a reference, replaced under a lock of its owner's. */
 typedef _Atomic(struct fb_observer *) fb_observer_place;

@@ -17,8 +17,6 @@
 #include "lib/text/number.h"
 #include "lib/wire/errors.h"
 
-#define OPTION_TOPICS "topics"
-
 enum { NS_PER_MS = 1000000 };
 
 /* One validator of a chain. */
@@ -54,7 +52,7 @@ static const struct kassay_validator_class *class_of(const struct link *link)
 /* Copies the option `topics` into the link. */
 static int read_topics(struct link *link, struct kt_err *err)
 {
-	const char *list = link->host.host.option(&link->host.host, OPTION_TOPICS);
+	const char *list = link->host.host.option(&link->host.host, FB_OPTION_TOPICS);
 	size_t room;
 	char *at;
 	int rc = 1;
@@ -68,7 +66,7 @@ static int read_topics(struct link *link, struct kt_err *err)
 	while ((rc = kv_list_next(&list, at, room)) > 0 && *at)
 		at += strlen(at) + 1;
 	return rc == 0 ? 0 : kt_fail(err, KT_EUSAGE, "the topic list %s%s.%s has an empty entry", link->host.prefix,
-				     link->host.name, OPTION_TOPICS);
+				     link->host.name, FB_OPTION_TOPICS);
 }
 
 static int create_link(struct link *link, const char *entry, const struct fb_hook_env *env, struct kt_err *err)
@@ -583,7 +581,7 @@ void fb_chain_stats(const struct fb_chain *chain, size_t i, struct fb_validator_
 int fb_chain_check_option(const struct fb_chain *chain, const char *const *plugins, const char *config,
 			  struct kt_err *err)
 {
-	struct fb_option_search search = {.name = config + strlen(FB_VALIDATOR_PREFIX), .common = OPTION_TOPICS};
+	struct fb_option_search search = {.name = config + strlen(FB_VALIDATOR_PREFIX), .common = FB_OPTION_TOPICS};
 	size_t i;
 
 	for (i = 0; i < fb_chain_size(chain); i++)
@@ -593,7 +591,7 @@ int fb_chain_check_option(const struct fb_chain *chain, const char *const *plugi
 
 int fb_chain_has_option(const char *classes, const char *const *plugins, const char *config, struct kt_err *err)
 {
-	struct fb_option_search search = {.name = config + strlen(FB_VALIDATOR_PREFIX), .common = OPTION_TOPICS};
+	struct fb_option_search search = {.name = config + strlen(FB_VALIDATOR_PREFIX), .common = FB_OPTION_TOPICS};
 
 	return fb_option_of(&search, FB_HOOK_VALIDATOR, classes, plugins, err);
 }

@@ -13,6 +13,7 @@
 #include "lib/wire/batch.h"
 #include "lib/wire/errors.h"
 
+#define FB_OPTION_TOPICS "topics"   /* an option of every validator */
 #define FB_VALIDATOR_PREFIX "record.validator."
 
 struct fb_chain;

@@ -5,6 +5,9 @@
 #include "fakebroker/hooks/kassay_observer.h"
 #include "fakebroker/hooks/options.h"
 
+/* The result of a create() that emulates a plugin's own failure. A built-in's other failures are the user's. */
+enum { FB_DELIBERATE_FAILURE = -2 };
+
 typedef int fb_observer_create_fn(const struct kassay_host *host, void **instance, struct kassay_text *why);
 typedef int fb_observe_fn(void *instance, const struct kassay_exchange *exchange, struct kassay_text *why);
 typedef void fb_observer_collect_fn(void *instance, struct kassay_sink *sink);

@@ -44,7 +44,7 @@ int fb_failing_observer_create(const struct kassay_host *host, void **instance, 
 	if (!self) {
 		snprintf(why->text, why->size, "%s", fail ? "the observer failed deliberately, as "
 							    "configured" : "out of memory");
-		return -1;
+		return fail ? FB_DELIBERATE_FAILURE : -1;
 	}
 	self->n = (uint64_t)n;
 	self->produce = produce;

@@ -176,6 +176,33 @@ option 'TrafficObserver.limits', did you mean 'limit'" \
 refused "--set record.validator.WireFormat.id=1: unknown option 'WireFormat.id', did you mean 'ids'" \
 	--plugin "$plugins/wire_format.so" --set record.validator.WireFormat.id=1
 
+# ---- a hook that was asked for is there, or nothing is served ----
+
+# unserved PATTERN OPTION...
+unserved() {
+	expect 2 "${*:2}" timeout 20 "$fb" --port 0 "${@:2}"
+	says "$1"
+}
+unserved 'no observer reads .*did you mean observer.class.name\?' --set observer.class.names=AuditObserver
+unserved 'did you mean record.validator.JsonSyntax.part\?' --node-set 1:record.validator.JsonSyntx.part=key
+unserved 'did you mean record.validator.classes\?' --set record.validators.classes=x
+unserved 'did you mean record.validator.classes\?' --set validator=JsonSyntax
+unserved 'no observer reads the config observer.foo;' --check --set observer.foo=1
+unserved "observer 'AuditObserver': .*file" --set observer.class.name=AuditObserver
+unserved 'listed twice' --set observer.class.name=SloObserver,SloObserver
+unserved "observer 'FailingObserver'" --set observer.class.name=FailingObserver --set observer.FailingObserver.n=0
+printf '{"topics": [{"name": "t",\n"config": {"record.validator.JsonSyntx.part": "key"}}]}' >"$dir/hook.json"
+unserved 'hook.json:2: .*no validator reads' "$dir/hook.json"
+echo observer.foo=1 >"$dir/hook.properties"
+unserved 'hook.properties:1: no observer reads' --properties "$dir/hook.properties"
+printf '%s\n' process.roles=broker node.id=1 controller.listener.names=C controller.quorum.voters=2@a:1 \
+	>>"$dir/hook.properties"
+start --port 0 --properties "$dir/hook.properties" --set observer.SlowRequests.ms=soon \
+	--set "observer.class.name=$plugins/slow_requests.so#SlowRequests"
+check 'a whole file may have an unknown name' grep -q 'WARN .*hook.properties:1: no observer reads' "$err"
+check "and a plugin's own failure falls back" control_holds observer '.[0].observers[0].fallback != null'
+stopped TERM 0
+
 # ---- --check ----
 
 echo kept >"$dir/kept"
@@ -414,8 +441,8 @@ fi
 
 refused "no observer 'AuditObsrver', did you mean 'AuditObserver'" \
 	--nodes 3 --port 0 --set observer.class.name=TrafficObserver,AuditObsrver
-start --nodes 3 --port 0 --set observer.class.name=SlowObserver --set observer.SlowObserver.close.us=soon
-check 'an observer that fails is replaced' grep -q "ERROR cannot create observer 'SlowObserver'" "$err"
+start --nodes 3 --port 0 --set observer.class.name=FailingObserver --set observer.FailingObserver.create=true
+check 'an observer that fails is replaced' grep -q "ERROR cannot create observer 'FailingObserver'" "$err"
 stopped TERM 0
 start --nodes 3 --port 0 --set observer.class.name=SlowObserver --set observer.SlowObserver.close.us=60000000 \
 	--set observer.shutdown.timeout=100
