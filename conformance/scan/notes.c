@@ -53,6 +53,24 @@ void cf_scan_note_nothing_checked(struct cf_scan *scan, int64_t records)
 	scan->totals.incomplete |= !applies || lacks_keys;
 }
 
+/* Values that are all broken alike have no outliers. */
+void cf_scan_note_unparsed(struct cf_scan *scan)
+{
+	const struct kp_census *values = &scan->payloads->census[CF_VALUES];
+
+	if (kp_census_has_broken_json(values) && scan->totals.invalid + scan->totals.unchecked < values->broken_json) {
+		cf_scan_report_note(scan->report, "%lld of %lld values begin like JSON, but do not parse; %s shows why",
+				    (long long)values->broken_json, (long long)kp_census_total(values),
+				    kp_census_is_tagged(values) ? "a scan with their schemas"
+								: "--set record.validator.classes=JsonSyntax");
+		scan->totals.incomplete = true;
+	} else if (2 * values->untagged[KP_SHAPE_TEXT] > kp_census_total(values) &&
+		   !kp_census_is_structured(&scan->payloads->baseline[CF_VALUES])) {
+		cf_scan_report_note(scan->report, "most values are plain text; if they should be JSON, --set "
+						  "record.validator.classes=JsonSyntax shows why they are not");
+	}
+}
+
 static void note_hint(struct cf_scan *scan, const char *text)
 {
 	if (!*text)

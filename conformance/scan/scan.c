@@ -431,10 +431,7 @@ static void compare_formats(struct cf_scan *scan)
 	cf_scan_report_note(scan->report,
 			    "no schemas were given, so records were only compared with the most common format in the "
 			    "topic; to validate them, use --schema-registry, --schemas or --schema");
-	if (2 * payloads->census[CF_VALUES].untagged[KP_SHAPE_TEXT] > kp_census_total(&payloads->census[CF_VALUES]) &&
-	    !kp_census_is_structured(&payloads->baseline[CF_VALUES]))
-		cf_scan_report_note(scan->report, "most values are plain text; if they should be JSON, --set "
-						  "record.validator.classes=JsonSyntax shows why they are not");
+	cf_scan_note_unparsed(scan);
 }
 
 /* The wrong schema, registry or framing makes good records look like poison, and then usually many of them. The records

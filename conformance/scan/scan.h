@@ -77,6 +77,7 @@ void cf_scan_find_spans(struct cf_scan *scan);
 
 /* notes.c: these may make the scan incomplete. */
 void cf_scan_note_nothing_checked(struct cf_scan *scan, int64_t records);
+void cf_scan_note_unparsed(struct cf_scan *scan);
 void cf_scan_note_caveats(struct cf_scan *scan);
 
 #endif

@@ -1,5 +1,6 @@
 #include "lib/payload/shape.h"
 
+#include <ctype.h>
 #include <stdio.h>
 
 #include "lib/payload/envelope.h"
@@ -53,6 +54,21 @@ static bool is_json(struct kw_slice data)
 	while (i < data.n && data.p[i] <= ' ')
 		i++;
 	return i < data.n && (data.p[i] == '{' || data.p[i] == '[') && kp_json_check(data.p, data.n, NULL);
+}
+
+/* Like an object, or an array of objects or strings. Other brackets begin many lines of a log. Protobuf often begins
+ * with a line feed and a length, so white space is skipped only in front of a quoted name. */
+static bool begins_like_json(struct kw_slice data)
+{
+	static const uint8_t mark[] = {0xef, 0xbb, 0xbf};
+	size_t at = data.n > sizeof mark && memcmp(data.p, mark, sizeof mark) == 0 ? sizeof mark : 0;
+	bool has_bracket = false;
+
+	if (at < data.n && data.p[at] == '{')
+		return true;
+	for (; at < data.n && (isspace(data.p[at]) || data.p[at] == '[' || data.p[at] == '{'); at++)
+		has_bracket |= !isspace(data.p[at]);
+	return has_bracket && at < data.n && data.p[at] == '"';
 }
 
 static bool check_protobuf(struct kw_slice data, bool indexed, struct kp_fault *fault)
@@ -136,6 +152,8 @@ struct kp_group *kp_census_add(struct kp_census *census, const struct kp_part *p
 	census->framings[found.framing] += found.tagged;
 	census->bad_envelopes +=
 		found.shape == KP_SHAPE_ENVELOPE && !kp_envelope_check(payload.p, payload.n, &(struct kp_fault){0});
+	census->json += found.shape == KP_SHAPE_JSON || found.shape == KP_SHAPE_ENVELOPE;
+	census->broken_json += found.shape >= KP_SHAPE_TEXT && !census->has_schemas && begins_like_json(payload);
 	census->odd_first += found.shape == KP_SHAPE_TEXT && *payload.p & 1;
 	for (size_t i = 0, at = census->last; i < census->n; i++, at = at + 1 < census->n ? at + 1 : 0) {
 		if (census->groups[at].shape == found.shape && has_same_tag(&census->groups[at], &found)) {
@@ -248,6 +266,11 @@ static bool is_outlier(const struct kp_census *census, const struct kp_group *gr
 	return shape != group->shape ||
 	       (group->tagged && !group->in_header && shape != KP_SHAPE_BINARY && !kp_census_is_tagged(census) &&
 		2 * census->untagged[shape] >= kp_census_total(census));
+}
+
+bool kp_census_has_broken_json(const struct kp_census *census)
+{
+	return census->broken_json > 0 && 2 * (census->json + census->broken_json) >= kp_census_total(census);
 }
 
 bool kp_census_has_outliers(const struct kp_census *census)

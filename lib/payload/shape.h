@@ -45,6 +45,7 @@ struct kp_census {
 	int64_t tagged, untagged[KP_SHAPES];
 	int64_t framings[KP_FRAMINGS]; /* of the tagged ones */
 	int64_t bad_envelopes;	       /* that kp_envelope_check() rejects */
+	int64_t json, broken_json;     /* with or without a tag; the latter begin like JSON, but do not parse */
 	int64_t odd_first;	       /* text whose first byte is odd */
 	int64_t ungrouped;	       /* tagged ones that found no room */
 	int32_t size;		       /* that all have which are not null; -1 if they differ */
@@ -58,6 +59,8 @@ int64_t kp_census_total(const struct kp_census *census);
 bool kp_census_is_tagged(const struct kp_census *census);
 /* Whether most have a schema id or are JSON, which other formats rarely resemble. */
 bool kp_census_is_structured(const struct kp_census *census);
+/* Whether most are meant as JSON, but some of those do not parse. */
+bool kp_census_has_broken_json(const struct kp_census *census);
 /* Whether kp_census_differs() holds for any that were counted. */
 bool kp_census_has_outliers(const struct kp_census *census);
 /* If the first records are JSON or have a schema id, but the largest group is of a plainer format, returns that group
