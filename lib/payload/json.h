@@ -107,6 +107,9 @@ static inline bool kp_number_is_integer(const struct kp_number *number)
 enum { KP_DIVISOR_DIGITS = 18 };
 /* The divisor is positive and has at most KP_DIVISOR_DIGITS digits. */
 bool kp_number_is_multiple(const struct kp_number *number, const struct kp_number *divisor);
+/* The least positive integer that is a multiple of such a divisor when its last `decimals` digits are read as a
+ * fraction. 0 if it is too large. */
+uint64_t kp_number_step(const struct kp_number *divisor, size_t decimals);
 /* False unless the token is a non-negative integer. Large values saturate. token may be NULL. */
 bool kp_json_count(const struct kp_token *token, uint64_t *count);
 

@@ -90,6 +90,19 @@ bool kp_number_is_multiple(const struct kp_number *number, const struct kp_numbe
 	return rest == 0;
 }
 
+uint64_t kp_number_step(const struct kp_number *divisor, size_t decimals)
+{
+	int64_t zeros = divisor->exponent - divisor->digits + (int64_t)decimals;
+	uint64_t step = significand(divisor, UINT64_MAX);
+
+	for (; zeros > 0; zeros--)
+		if (__builtin_mul_overflow(step, 10U, &step))
+			return 0;
+	for (; zeros < 0 && (step % 2 == 0 || step % 5 == 0); zeros++)
+		step /= step % 10 == 0 ? 10 : step % 2 == 0 ? 2 : 5;
+	return step;
+}
+
 bool kp_json_count(const struct kp_token *token, uint64_t *count)
 {
 	if (!kp_json_is(token, KP_JSON_NUMBER))

@@ -62,5 +62,7 @@ void kp_json_schema_list_assertions(const struct kp_json_schema *schema, const u
 /* Equal for contents, without escapes, that the assertion treats alike. It tells the members of an enum apart. */
 uint32_t kp_assertion_outcome(struct kp_assertion assertion, const uint8_t *p, size_t n,
 			      struct kp_pattern_scratch **scratch);
+/* For a multipleOf, the result of kp_number_step(); otherwise 0. */
+uint64_t kp_assertion_step(struct kp_assertion assertion, size_t decimals);
 
 #endif

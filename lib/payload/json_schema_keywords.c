@@ -252,6 +252,13 @@ static bool compile_multiple(struct context *context, struct kp_rule *rule)
 	       FAIL(context, rule->value, "must be positive, with at most %d significant digits", KP_DIVISOR_DIGITS);
 }
 
+uint64_t kp_assertion_step(struct kp_assertion assertion, size_t decimals)
+{
+	return assertion.is_of_number && assertion.rule->kind == KP_RULE_MULTIPLE_OF
+		       ? kp_number_step(&assertion.rule->number, decimals)
+		       : 0;
+}
+
 static bool read_count(struct context *context, const struct kp_token *value, uint64_t *count)
 {
 	return !value || kp_json_count(value, count) || FAIL(context, value, "must be a non-negative integer");

@@ -7,6 +7,7 @@
 #include "conformance/inspect/export/extent.h"
 #include "conformance/inspect/input.h"
 #include "conformance/inspect/export/mask.h"
+#include "conformance/inspect/export/unmasked.h"
 #include "lib/text/base64.h"
 #include "lib/wire/errors.h"
 
@@ -358,10 +359,9 @@ static json_t *schemas_member(struct writer *writer)
 	return NULL;
 }
 
-static json_t *masking_text(const struct writer *writer)
+static json_t *masking_text(const struct writer *writer, size_t kept)
 {
 	const struct kp_masker *masker = &writer->payloads.masker;
-	size_t kept = kp_values_count_partly_kept(&masker->values);
 
 	if (!writer->mask)
 		return json_string("The bytes are original and unmasked.");
@@ -389,13 +389,16 @@ static json_t *masking_text(const struct writer *writer)
 			: "");
 }
 
-static json_t *text_member(const struct writer *writer)
+static json_t *text_member(struct writer *writer)
 {
-	json_t *masking = masking_text(writer), *text;
+	json_t *masking = masking_text(writer, kp_mask_note_partly_kept(&writer->payloads.masker));
+	json_t *unmasked = cf_unmasked_text(&writer->payloads.masker), *text = NULL;
 	char extent[CF_EXTENT_SIZE];
 
-	text = json_sprintf("%s The incident %s.", masking ? json_string_value(masking) : "",
-			    cf_excerpt_extent(writer->excerpt, extent));
+	if (masking && unmasked)
+		text = json_sprintf("%s%s The incident %s.", json_string_value(masking), json_string_value(unmasked),
+				    cf_excerpt_extent(writer->excerpt, extent));
+	json_decref(unmasked);
 	json_decref(masking);
 	return text;
 }
@@ -455,10 +458,6 @@ static json_t *members_of(struct writer *writer)
 /* The checks give the same verdict on these records, but a consumer knows more about them than the checks do. */
 static void warn_of_limits(const struct kp_masker *masker)
 {
-	if (masker->kept_names)
-		fputs("conformance: warning: the names of JSON members are not masked in the incident file, and may "
-		      "contain sensitive data\n",
-		      stderr);
 	if (masker->masked_names)
 		fprintf(stderr,
 			"conformance: note: JSON names are masked unless a schema lists them, or at least %d records "
@@ -472,8 +471,7 @@ static void warn_of_limits(const struct kp_masker *masker)
 			masker->names == KP_ALL_NAMES ? ", except for words in capitals" : "",
 			masker->names == KP_ALL_NAMES ? "--no-mask" : "--keep-names for words in capitals");
 	if (masker->kept_unlisted)
-		fputs("conformance: warning: a word that an enum rejects is not masked, so that a fix can accept it; "
-		      "`conformance inspect` shows it in the incident file\n",
+		fputs("conformance: note: a word that an enum rejects is not masked, so that a fix can accept it\n",
 		      stderr);
 	if (masker->has_opaque)
 		fputs("conformance: note: bytes that could not be parsed are masked; to test a fix that decodes them, "
@@ -516,6 +514,8 @@ json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf
 		json_object_set_new(incident, "logStartOffset", json_integer(excerpt->stretch.position));
 	if (json_object_update_new(incident, members) != 0)
 		kt_fail(err, KT_ENOMEM, "out of memory");
+	if (!err->code)
+		cf_unmasked_print(&writer.payloads.masker);
 	kp_mask_fini(&writer.payloads.masker);
 	if (!err->code)
 		return incident;

@@ -190,8 +190,13 @@ static void add_header(struct cf_payload_mask *mask, const struct kw_header *hea
 	uint8_t *value = (uint8_t *)header->value.p;
 	size_t n = size_of(header->value);
 
-	if (keeps_header(mask, header->key))
+	if (mask->masker.names != KP_NO_NAMES && header->key.n > 0)
+		kp_mask_note_unmasked(&mask->masker, KP_UNMASKED_NAMES, header->key.s, (size_t)header->key.n);
+	if (keeps_header(mask, header->key)) {
+		if (!header_names_schema(header->key))
+			kp_mask_note_unmasked(&mask->masker, KP_UNMASKED_VALUES, value, n);
 		return;
+	}
 	if (mask->masker.names == KP_NO_NAMES && header->key.n > 0)
 		kp_mask_add_text(&mask->masker, (uint8_t *)header->key.s, (size_t)header->key.n);
 	if (n > 0 && kt_utf8_valid(value, n) == n)

@@ -131,8 +131,30 @@ bool kp_mask_end_pass(struct kp_masker *masker)
 	return needs_pass;
 }
 
+void kp_mask_note_unmasked(struct kp_masker *masker, enum kp_unmasked kind, const void *p, size_t n)
+{
+	if (!masker->unmasked[kind])
+		masker->unmasked[kind] = json_object();
+	if (n > 0)
+		masker->lacks_memory |= json_object_setn_new_nocheck(masker->unmasked[kind], p, n, json_true()) != 0;
+}
+
+size_t kp_mask_note_partly_kept(struct kp_masker *masker)
+{
+	size_t n = 0;
+
+	for (const struct kp_value *value = masker->values.by_text; value; value = value->by_text.next) {
+		if (value->is_partly_kept)
+			kp_mask_note_unmasked(masker, KP_UNMASKED_VALUES, value->replacement, value->n);
+		n += value->is_partly_kept;
+	}
+	return n;
+}
+
 void kp_mask_fini(struct kp_masker *masker)
 {
+	for (int kind = 0; kind < KP_UNMASKED_KINDS; kind++)
+		json_decref(masker->unmasked[kind]);
 	kp_fields_fini(&masker->fields);
 	kp_values_fini(&masker->values);
 	json_decref(masker->reals);

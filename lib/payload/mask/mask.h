@@ -22,16 +22,19 @@ enum kp_kept_names {
 	KP_ALL_NAMES,	/* but for the keys of a schema's maps; also words in capitals that no schema describes */
 };
 
+enum kp_unmasked { KP_UNMASKED_NAMES, KP_UNMASKED_VALUES, KP_UNMASKED_KINDS };
+
 /* Zeroed except for the first member. */
 struct kp_masker {
 	enum kp_kept_names names;
 	struct kp_fields fields; /* the caller fills it before the first pass */
 	/* Results. */
-	bool kept_names;      /* JSON names that are neither in a schema nor fields, and may be data */
-	bool kept_fields;     /* JSON names that are in no schema, but are fields */
-	bool masked_names;    /* JSON names that KP_ALL_NAMES would keep */
-	bool kept_unlisted;   /* a JSON word that its enum rejects */
-	bool kept_envelopes;  /* the schemas in Kafka Connect's envelopes, with their default values */
+	json_t *unmasked[KP_UNMASKED_KINDS]; /* that no schema lists, as the keys of objects; they may be any bytes */
+	bool kept_names;		     /* JSON names that are neither in a schema nor fields, and may be data */
+	bool kept_fields;		     /* JSON names that are in no schema, but are fields */
+	bool masked_names;		     /* JSON names that KP_ALL_NAMES would keep */
+	bool kept_unlisted;		     /* a JSON word that its enum rejects */
+	bool kept_envelopes;		     /* the schemas in Kafka Connect's envelopes, with their default values */
 	bool has_opaque;      /* bytes that could not be parsed were masked, and with them any structure */
 	bool has_undescribed; /* JSON strings that no schema describes were masked, and may have been enums */
 	bool has_revised;     /* in this pass */
@@ -51,6 +54,9 @@ void kp_mask_add_text(struct kp_masker *masker, uint8_t *p, size_t n);
 /* Adds bytes of an unknown format as one value. */
 void kp_mask_add_opaque(struct kp_masker *masker, uint8_t *p, size_t n);
 
+/* Records a name or value that stays, so that the user can be shown it. */
+void kp_mask_note_unmasked(struct kp_masker *masker, enum kp_unmasked kind, const void *p, size_t n);
+
 /* Tells whether a record's verdict is still the original one. */
 struct kp_verdict_check {
 	bool (*is_unchanged)(struct kp_verdict_check *self);
@@ -60,6 +66,8 @@ struct kp_verdict_check {
 void kp_mask_end_record(struct kp_masker *masker, size_t size, struct kp_verdict_check *check);
 /* Returns whether another pass would change the result. */
 bool kp_mask_end_pass(struct kp_masker *masker);
+/* After the last pass: records the replacements that have characters of their originals. Returns their number. */
+size_t kp_mask_note_partly_kept(struct kp_masker *masker);
 void kp_mask_fini(struct kp_masker *masker);
 
 #endif

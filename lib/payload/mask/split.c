@@ -38,11 +38,14 @@ static struct kp_value *add(struct kp_masker *masker, const uint8_t *p, size_t n
 	return add_encoded(masker, (struct kp_site){KP_AS_IS, (uint8_t *)p, .n = n}, p, n, usage);
 }
 
-/* The value stays wherever it is, so that its sites stay equal. */
-static void publish(struct kp_value *value)
+/* The value stays wherever it is, so that its sites stay equal. The user is shown it, unless a schema does that. */
+static void publish(struct kp_masker *masker, struct kp_value *value, enum kp_unmasked kind, bool is_in_schema)
 {
-	if (value)
-		value->is_public = true;
+	if (!value)
+		return;
+	value->is_public = true;
+	if (!is_in_schema)
+		kp_mask_note_unmasked(masker, kind, value->text, value->n);
 }
 
 void kp_mask_add_text(struct kp_masker *masker, uint8_t *p, size_t n)
@@ -136,7 +139,7 @@ static void collect(struct kp_visitor *visitor, const struct kp_event *event)
 	else if (event->kind == KP_REAL)
 		add_real(masker, event);
 	else if (event->kind == KP_VARINT && event->p == collector->out_of_range)
-		publish(add_integer(masker, event));
+		publish(masker, add_integer(masker, event), KP_UNMASKED_VALUES, false);
 	else if (!keeps_enum(collector, event))
 		add_integer(masker, event);
 	collector->reached = event->p + event->n;
@@ -294,7 +297,8 @@ static void add_lexeme(struct json_text *text, struct kp_lexeme lexeme, bool is_
 		text->masker->has_opaque = true;
 	}
 	if (stays)
-		publish(value);
+		publish(text->masker, value, lexeme.kind == KP_LEX_NAME ? KP_UNMASKED_NAMES : KP_UNMASKED_VALUES,
+			lexeme.kind != KP_LEX_NUMBER && is_declared(text->schema, lexeme.p, lexeme.n));
 }
 
 static int by_address(const void *p, const void *site)
@@ -337,6 +341,7 @@ static void add_json(struct kp_masker *masker, struct kp_part_id part, const str
 
 	if (masker->names != KP_NO_NAMES && kp_json_is_envelope(p, n, &text.envelope, &text.envelope_size)) {
 		masker->kept_envelopes = true;
+		kp_mask_note_unmasked(masker, KP_UNMASKED_VALUES, text.envelope, text.envelope_size);
 		text.schema = NULL;
 	}
 	text.hides_keys = may_have_maps(text.schema) && !kp_json_check(p, n, NULL);

@@ -1,8 +1,12 @@
 /* A search has two steps. It fits the template to the conditions, by halving the range of characters that they reject.
  * It then counts through the template's variations like an odometer, from where the last search for that template has
- * stopped. Conditions look at the value alone, so the time is linear in the number of values. */
+ * stopped. Conditions look at the value alone, so the time is linear in the number of values.
+ *
+ * A multiple is rarely one digit away from another. So the template of such a number is fitted to the other conditions
+ * alone, and its variations are the multiples around it. */
 #include "lib/payload/mask/values.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -20,6 +24,7 @@ enum {
 	/* It tries every combination of its last wheels, as a range of numbers needs. A rejected character of an
 	 * earlier wheel is skipped, as a pattern needs. */
 	THOROUGH_WHEELS = 2,
+	MULTIPLE_DIGITS_MAX = 19, /* that fit into 64 bits */
 };
 
 /* Where the odometer of a template stands. */
@@ -37,6 +42,7 @@ struct search {
 	struct kp_template template;
 	uint8_t *text, *scratch; /* the candidate, and as many bytes */
 	size_t checks, checks_max;
+	bool ignores_multiples;
 };
 
 struct kp_value *kp_values_add(struct kp_values *values, const uint8_t *p, size_t n, struct kp_usage usage)
@@ -98,7 +104,8 @@ static bool is_accepted(struct search *search)
 	     !kp_template_covers_number(&search->template, memcpy(search->scratch, search->text, value->n), value->n)))
 		return false;
 	for (size_t i = 0; i < value->nconditions; i++)
-		if (kp_assertion_outcome(value->conditions[i].assertion, search->text, value->n,
+		if (!(search->ignores_multiples && kp_assertion_step(value->conditions[i].assertion, 0)) &&
+		    kp_assertion_outcome(value->conditions[i].assertion, search->text, value->n,
 					 &search->values->scratch) != value->conditions[i].outcome)
 			return false;
 	return !search->trial || search->trial->accepts(search->trial, search->text);
@@ -256,13 +263,108 @@ static bool find_variation(struct search *search, const uint8_t *standin)
 	return false;
 }
 
+/* ---- counting through multiples ---- */
+
+/* A number's digits as one integer, without its sign and its point. */
+static uint64_t read_digits(const uint8_t *p, size_t n)
+{
+	uint64_t digits = 0;
+
+	for (size_t i = 0; i < n; i++)
+		if (isdigit(p[i]))
+			digits = digits * 10 + (uint64_t)(p[i] - '0');
+	return digits;
+}
+
+/* False if the number has too few digits. */
+static bool write_digits(uint8_t *p, size_t n, uint64_t digits)
+{
+	while (n-- > 0) {
+		if (isdigit(p[n])) {
+			p[n] = (uint8_t)('0' + digits % 10);
+			digits /= 10;
+		}
+	}
+	return digits == 0;
+}
+
+/* What read_digits() of a replacement must be a multiple of, or 0. */
+static uint64_t step_of(const struct search *search)
+{
+	const struct kp_value *value = search->value;
+	const uint8_t *point = memchr(value->text, '.', value->n);
+	size_t decimals = point ? (size_t)(value->text + value->n - point - 1) : 0;
+	uint64_t common = 0;
+
+	if (!search->template.is_number || value->n - (point != NULL) - (*value->text == '-') > MULTIPLE_DIGITS_MAX ||
+	    read_digits(value->text, value->n) == 0)
+		return 0;
+	for (size_t i = 0; i < value->nconditions; i++) {
+		uint64_t step =
+			value->conditions[i].outcome ? kp_assertion_step(value->conditions[i].assertion, decimals) : 0;
+		uint64_t divisor = step;
+
+		for (uint64_t rest = common, next; step && rest; rest = next) {
+			next = divisor % rest;
+			divisor = rest;
+		}
+		/* The least common multiple divides the original, so it cannot overflow. */
+		if (step)
+			common = common ? common / divisor * step : step;
+	}
+	return common;
+}
+
+/* Tries the multiples from `digits` on, in one direction. A leading zero would be no JSON, and the template rejects it.
+ */
+static bool count_multiples(struct search *search, uint64_t digits, uint64_t step, bool upwards)
+{
+	const struct kp_value *value = search->value;
+
+	for (size_t rejections = 0; rejections < REJECTIONS_MAX && write_digits(search->text, value->n, digits);) {
+		if (!holder_of(search->values, search->text, value->n) &&
+		    memcmp(search->text, value->text, value->n) != 0) {
+			if (is_accepted(search))
+				return true;
+			rejections++;
+		}
+		if (upwards ? __builtin_add_overflow(digits, step, &digits)
+			    : __builtin_sub_overflow(digits, step, &digits))
+			break;
+	}
+	return false;
+}
+
+/* As find_variation(). The count goes up from the stand-in, and then down from it. */
+static bool find_multiple(struct search *search, const uint8_t *standin, uint64_t step)
+{
+	struct kp_counter *counter = counter_of(search, standin);
+	size_t n = search->value->n;
+
+	if (!counter)
+		search->values->failed_size = n;
+	if (!counter || counter->is_exhausted)
+		return false;
+	uint64_t start = read_digits(standin, n) / step * step, last = read_digits(counter->position, n) / step * step;
+
+	counter->is_exhausted = !(last >= start && count_multiples(search, last, step, true)) &&
+				!count_multiples(search, MIN(start, last), step, false);
+	if (!counter->is_exhausted)
+		memcpy(counter->position, search->text, n);
+	return !counter->is_exhausted;
+}
+
+/* ---- both steps ---- */
+
 static bool find_replacement(struct search *search)
 {
 	struct kp_template *template = &search->template;
 	struct kp_value *value = search->value;
+	uint64_t step = search->trial ? 0 : step_of(search);
 	size_t wheels = 0;
 
 	memcpy(search->text, value->text, value->n);
+	search->ignores_multiples = step > 0;
 	if (template->nunits > 0)
 		fit(search, template->units, template->units + template->nunits - 1);
 	if (search->checks > search->checks_max) {
@@ -270,6 +372,9 @@ static bool find_replacement(struct search *search)
 		return false;
 	}
 	memcpy(value->replacement, search->text, value->n);
+	search->ignores_multiples = false;
+	if (step > 0)
+		return find_multiple(search, value->replacement, step);
 	for (size_t i = 0; i < template->nunits; i++)
 		if (kp_unit_varies(&template->units[i]))
 			template->units[wheels++] = template->units[i];
@@ -351,15 +456,6 @@ void kp_values_replace(struct kp_values *values)
 	for (struct kp_value *value = values->by_text; value; value = value->by_text.next)
 		if (!value->is_replaced)
 			kp_values_revise(values, value, NULL);
-}
-
-size_t kp_values_count_partly_kept(const struct kp_values *values)
-{
-	size_t n = 0;
-
-	for (const struct kp_value *value = values->by_text; value; value = value->by_text.next)
-		n += value->is_partly_kept;
-	return n;
 }
 
 void kp_values_fini(struct kp_values *values)

@@ -51,7 +51,6 @@ void kp_values_require(struct kp_values *values, struct kp_value *value, struct 
 void kp_values_replace(struct kp_values *values);
 /* Chooses another replacement for one value. If it then stays, the value that it has replaced gets another one too. */
 void kp_values_revise(struct kp_values *values, struct kp_value *value, struct kp_trial *trial);
-size_t kp_values_count_partly_kept(const struct kp_values *values);
 void kp_values_fini(struct kp_values *values);
 
 /* Of an integer in decimal digits, with or without a minus sign. */
