@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -84,6 +85,13 @@ static int add(struct cf_files *files, const char *path)
 	return files->v[files->n] ? (files->n++, 0) : -1;
 }
 
+bool cf_is_named_json(const char *path)
+{
+	const char *suffix = strrchr(path, '.');
+
+	return suffix && strcasecmp(suffix, ".json") == 0;
+}
+
 static int walk(struct cf_files *files, const char *dir, struct kt_err *err)
 {
 	DIR *d = opendir(dir);
@@ -94,15 +102,13 @@ static int walk(struct cf_files *files, const char *dir, struct kt_err *err)
 	if (!d)
 		return kt_fail(err, KT_EFILE, "%s: %s", dir, strerror(errno));
 	while (rc == 0 && (e = readdir(d))) {
-		const char *dot = strrchr(e->d_name, '.');
-
 		if (e->d_name[0] == '.')
 			continue;
 		if (!cf_path(path, sizeof path, "%s/%s", dir, e->d_name))
 			rc = kt_fail(err, KT_EFILE, "%s: this directory contains a file whose path is too long", dir);
 		else if (is_dir(path))
 			rc = walk(files, path, err);
-		else if (dot && strcmp(dot, ".json") == 0 && add(files, path))
+		else if (cf_is_named_json(path) && add(files, path))
 			rc = kt_fail(err, KT_ENOMEM, "out of memory");
 	}
 	closedir(d);

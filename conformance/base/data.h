@@ -21,6 +21,9 @@ int cf_data_find(struct cf_data *data, const char *option, struct kt_err *err);
 /* printf of a path; false, and "" in out, which no file has as its name, when it does not fit. */
 bool cf_path(char *out, size_t size, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 
+/* Whether the name ends with .json, in upper or lower case. */
+bool cf_is_named_json(const char *path);
+
 struct cf_files {
 	char **v;                  /* paths, sorted */
 	size_t n, cap;

@@ -42,13 +42,6 @@ static bool is_document(json_t *json)
 	return false;
 }
 
-bool cf_is_named_json(const char *path)
-{
-	const char *suffix = strrchr(path, '.');
-
-	return suffix && strcmp(suffix, ".json") == 0;
-}
-
 static int read_text(struct cf_input *input, const struct kw_reading *hint, struct kt_err *err)
 {
 	struct kw_slice text = kw_stream_window(&input->stream);
@@ -151,7 +144,6 @@ static bool is_long_log(struct cf_input *input, const struct kw_reading *hint, s
 {
 	struct kw_slice head = kw_stream_window(&input->stream);
 	const uint8_t *end = head.n ? memrchr(head.p, '\n', head.n) : NULL;
-	const char *suffix = strrchr(input->path, '.');
 	struct kw_objects objects = {0};
 	struct kt_err why = {0};
 
@@ -160,7 +152,7 @@ static bool is_long_log(struct cf_input *input, const struct kw_reading *hint, s
 		return false;
 	if (is_json_export(head))
 		return kt_fail(err, KT_ETYPE, "is JSON, but no document of kassay");
-	if (!end || (suffix && strcmp(suffix, ".json") == 0))
+	if (!end || cf_is_named_json(input->path))
 		return false;
 	kw_objects_read(&objects, (struct kw_slice){head.p, (size_t)(end - head.p)}, hint, &why);
 	kw_objects_fini(&objects);

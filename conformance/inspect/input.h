@@ -2,6 +2,7 @@
 #ifndef KASSAY_CONFORMANCE_INSPECT_INPUT_H
 #define KASSAY_CONFORMANCE_INSPECT_INPUT_H
 
+#include "conformance/base/data.h"
 #include "conformance/inspect/messages/error_log.h"
 #include "conformance/pcap/pcap.h"
 #include "lib/text/json.h"
@@ -41,7 +42,6 @@ void cf_input_fini(struct cf_input *input);
 /* An input of the kind CF_IN_PCAP, for cf_pcap_read(). */
 struct cf_pcap_file cf_input_capture(struct cf_input *input);
 
-bool cf_is_named_json(const char *path);
 bool cf_is_failure_folder(const char *path);
 /* Whether the file has a name that Kafka gives to something in a log directory. */
 bool cf_is_broker_file(const char *path);

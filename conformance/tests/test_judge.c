@@ -209,7 +209,7 @@ static void check_spelling(const char *at, const char *body, const char *reason)
 	cf_case_free(cas);
 }
 
-static void a_negated_name_must_be_in_the_schema(void **state)
+static void a_name_must_be_in_the_schema(void **state)
 {
 	const char *absent = "{\"$absent\": true}";
 
@@ -218,6 +218,8 @@ static void a_negated_name_must_be_in_the_schema(void **state)
 	check_spelling("groups[0]", "{\"groupState\": {\"$absent\": true}}", NULL);
 	check_spelling("grops[groupId=g]", absent, "did you mean \"groups\"?");
 	check_spelling("groups[groupID=g]", absent, "did you mean \"groupId\"?");
+	check_spelling("groups[0]", "{\"grupId\": \"g\"}", "did you mean \"groupId\"?");
+	check_spelling("grops[0]", "{}", "did you mean \"groups\"?");
 	check_spelling("groups[1].state", absent, "has no field \"state\"");
 	check_spelling("", "{\"groupId\": {\"$absent\": true}}", "has no field \"groupId\"");
 	check_spelling("", "{\"groups\": [{\"grupId\": {\"$absent\": true}}]}", "has no field \"grupId\"");
@@ -234,7 +236,7 @@ int main(void)
 		cmocka_unit_test(answers_and_silence),
 		cmocka_unit_test(patterns_see_variables),
 		cmocka_unit_test(faults_of_a_case_are_its_own),
-		cmocka_unit_test(a_negated_name_must_be_in_the_schema),
+		cmocka_unit_test(a_name_must_be_in_the_schema),
 		cmocka_unit_test(a_reason_ends_with_a_character),
 	};
 

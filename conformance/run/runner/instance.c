@@ -21,6 +21,7 @@
 #include "conformance/run/runner/variables.h"
 #include "conformance/run/verdict/retry.h"
 #include "conformance/run/verdict/stand_ins.h"
+#include "conformance/run/verdict/subject.h"
 #include "conformance/run/verdict/acceptance.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/verbs/verbs.h"
@@ -85,7 +86,8 @@ static void capture(struct cf_run *run, const struct cf_step *step, const struct
 
 		if (value) {
 			cf_session_set(&run->session, name, json_incref(value));
-		} else if (!json_is_string(path) || kt_path_check(json_string_value(path), KT_PATH_SINGLE, &err)) {
+		} else if (!json_is_string(path) || kt_path_check(json_string_value(path), KT_PATH_SINGLE, &err) ||
+			   cf_subject_check_path(step, out, run->session.vars, json_string_value(path), &err)) {
 			j->verdict = CF_ERROR;
 			snprintf(j->reason, sizeof j->reason, "capture.%.60s: %s", name,
 				 err.code ? err.text : "the path must be a string");

@@ -6,9 +6,9 @@
 #include "conformance/base/match.h"
 #include "conformance/base/protocol.h"
 #include "conformance/base/reaction.h"
-#include "conformance/base/spelling.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/verdict/excused.h"
+#include "conformance/run/verdict/subject.h"
 #include "conformance/suite/access.h"
 #include "conformance/suite/traits.h"
 #include "conformance/target/link.h"
@@ -122,18 +122,6 @@ static int check_pattern(json_t *alternative, const char *name, struct kt_err *e
 	return err->code;
 }
 
-/* Only a part of a response has a schema; some verbs make their own subject. */
-static int check_spelling(json_t *alternative, const struct cf_outcome *out, struct kt_err *err)
-{
-	const struct kw_msg *response = kw_response(kw_api_key(cf_text(out->evidence, "api")));
-	const char *at = json_string_value(out->at);
-
-	if (response && at && out->subject == cf_at(out->body, at) &&
-	    cf_spelling_check(response->root, at, json_object_get(alternative, "body"), out->subject, err))
-		cf_err_under(err, "body");
-	return err->code;
-}
-
 /* All alternatives with the values of their variables, NULL with err when one cannot be put together: that is a fault
  * of the case, whatever the target answered. */
 static json_t *expand(const struct cf_step *step, const struct cf_outcome *out, json_t *vars, struct kt_err *err)
@@ -144,7 +132,7 @@ static json_t *expand(const struct cf_step *step, const struct cf_outcome *out, 
 		json_t *expanded = cf_expand(step->alternatives[i].json, vars, err);
 
 		if (!expanded || check_pattern(expanded, "message", err) || check_pattern(expanded, "body", err) ||
-		    check_spelling(expanded, out, err)) {
+		    cf_subject_check_alternative(step, out, vars, expanded, err)) {
 			cf_err_under(err, step->nalternatives > 1 ? "expect[%zu]" : "expect", i);
 			json_decref(expanded);
 			json_decref(list);

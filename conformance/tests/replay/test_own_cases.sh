@@ -21,8 +21,24 @@ expect 0 'two files' replay "$dir/mine/a.json" "$dir/mine/deeper/b.json"
 says '^PASS: 2 pass$'
 expect 0 'a folder' replay "$dir/mine"
 says '^PASS: 2 pass$'
+says 'note: skipped .*/README.md, because'
 
-write_case mine.wrong INVALID_REQUEST >"$dir/mine/0.json"
+# misspelt MEANT STEP: the step has a typo, which is the case's error and not the broker's failure.
+misspelt() {
+	echo '{"id": "my.typo", "title": "t", "topics": {"topic": {}}, "steps": ['"$2"']}' >"$dir/typo.json"
+	expect 3 "$2" replay "$dir/typo.json"
+	says "^error .* has no field .*; did you mean \"$1\"\?"
+}
+# shellcheck disable=SC2016 # variables of a case
+topic='"topic": "$topic"'
+misspelt offset '{"endOffset": {'"$topic"'}, "expect": {"body": {"ofset": 0}}}'
+misspelt offset '{"endOffset": {'"$topic"'}, "expect": {"error": "NONE"}, "capture": {"end": "ofset"}}'
+misspelt value '{"fetch": {'"$topic"', "offset": 0, "minBytes": 0}, "expect": {"body": {"records": [{"vaule": "v"}]}}}'
+misspelt records '{"write": {'"$topic"'}, "expect": {"body": {"recrods": 1}}}'
+misspelt brokers '{"race": {"requests": [{"api": "Metadata", "body": {"topics": []}}]},
+	"expect": {"body": {"answers": [{"brokres": []}]}}}'
+
+write_case mine.wrong INVALID_REQUEST >"$dir/mine/0.JSON"
 expect 1 'a failure does not end the others' replay "$dir/mine"
 says '^FAIL: 2 pass, 1 fail$'
 
