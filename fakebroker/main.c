@@ -204,7 +204,7 @@ static int run(const struct fb_settings *settings)
 	goto out;
 fail:
 	kt_complain("fakebroker", &err);
-	status = exit_of(&err);
+	status = fb_has_disk_failed() ? KT_EXIT_ENGINE : exit_of(&err);
 out:
 	json_decref(addresses);
 	fb_stop(&process);

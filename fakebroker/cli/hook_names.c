@@ -1,5 +1,5 @@
 /* A config that no hook reads was meant for one if its name has a hook's prefix or is a slip away from a hook's config,
- * or if its value is a hook's class. A whole server.properties may be that of a broker with other plugins, so the
+ * or if its value is a hook's class. A properties file may be that of a broker with other plugins, so the
  * prefix alone is only a warning there. */
 #include "fakebroker/cli/hook_names.h"
 
@@ -9,7 +9,6 @@
 #include "fakebroker/hooks/plugin.h"
 #include "lib/config/node_configs.h"
 #include "lib/config/parse.h"
-#include "lib/config/startup_rules.h"
 #include "lib/config/suggest.h"
 #include "lib/text/near.h"
 #include "lib/validators/options.h"
@@ -147,7 +146,7 @@ static const char *find_meant(struct survey *survey, const struct fb_change *con
 	return near.best;
 }
 
-/* Gives the error the place of the config. Returns whether that is a whole server.properties. */
+/* Gives the error the place of the config. Returns whether that is a properties file. */
 static bool locate(const struct survey *survey, const struct fb_change *config, const char *name, struct kt_err *err)
 {
 	const struct fb_broker_process *process = survey->process;
@@ -164,7 +163,7 @@ static bool locate(const struct survey *survey, const struct fb_change *config, 
 			continue;
 		err->line = prop->line;
 		snprintf(err->file, sizeof err->file, "%s", file->file);
-		return !fb_startup_is_fragment(&file->props);
+		return true;
 	}
 	fb_scenario_blame(&process->scenario, survey->node, config->name, config->value, err);
 	return false;

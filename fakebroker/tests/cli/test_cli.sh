@@ -193,13 +193,12 @@ unserved 'listed twice' --set observer.class.name=SloObserver,SloObserver
 unserved "observer 'FailingObserver'" --set observer.class.name=FailingObserver --set observer.FailingObserver.n=0
 printf '{"topics": [{"name": "t",\n"config": {"record.validator.JsonSyntx.part": "key"}}]}' >"$dir/hook.json"
 unserved 'hook.json:2: .*no validator reads' "$dir/hook.json"
-echo observer.foo=1 >"$dir/hook.properties"
+echo observer.class.names=x >"$dir/hook.properties"
 unserved 'hook.properties:1: no observer reads' --properties "$dir/hook.properties"
-printf '%s\n' process.roles=broker node.id=1 controller.listener.names=C controller.quorum.voters=2@a:1 \
-	>>"$dir/hook.properties"
+echo observer.foo=1 >"$dir/hook.properties"
 start --port 0 --properties "$dir/hook.properties" --set observer.SlowRequests.ms=soon \
 	--set "observer.class.name=$plugins/slow_requests.so#SlowRequests"
-check 'a whole file may have an unknown name' grep -q 'WARN .*hook.properties:1: no observer reads' "$err"
+check 'a properties file may have an unknown name' grep -q 'WARN .*hook.properties:1: no observer reads' "$err"
 check "and a plugin's own failure falls back" control_holds observer '.[0].observers[0].fallback != null'
 stopped TERM 0
 
