@@ -37,11 +37,12 @@ static const struct kt_opt options[] = {
 static const struct kt_cli cli = {
 	.program = PROGRAM,
 	.options = options,
-	.about = "Aborts the transactions and deletes the ACLs, groups and topics left behind by dead runs with the "
-		 "same --topic-prefix, and by killed or failed loads of loadgen (with another prefix than the default, "
-		 "only if their names begin with it). They are recognized by their generated names, so your own topics and groups "
-		 "are kept even if they have that prefix. Also reverts the cluster-wide changes of runs that were "
-		 "killed on this machine.",
+	.about =
+		"Aborts the transactions and deletes the ACLs, groups and topics left behind by dead runs with the "
+		"same --topic-prefix, and by killed or failed loads of loadgen (with another prefix than the default, "
+		"only if their names begin with it). They are recognized by their generated names, so your own topics and groups "
+		"are kept even if they have that prefix. Also reverts the cluster-wide changes of runs that were "
+		"killed on this machine.",
 	.examples = "conformance cleanup -b localhost:9092 --dry-run\n"
 		    "conformance cleanup -b localhost:9092",
 	.common = "bootstrap-server command-config topic-prefix dry-run force",
@@ -164,8 +165,8 @@ static void remove_all(struct cleanup *cleanup, enum cf_leftover kind)
 
 	json_array_foreach (all, i, name)
 		if (!is_kept(cleanup, cf_leftover_text(name, text, sizeof text)))
-			json_array_insert(names, kc_lease_name_of(text, &lease) ? json_array_size(names) : before_leases++,
-					  name);
+			json_array_insert(
+				names, kc_lease_name_of(text, &lease) ? json_array_size(names) : before_leases++, name);
 	json_decref(all);
 	/* A lease stays while anything is left, to show the next cleanup that its run is dead. */
 	json_array_foreach (names, i, name)

@@ -50,7 +50,8 @@ static void write_evidence(struct cf_run_session *session, json_t *row)
 
 	if (!*bootstrap) /* the handshake has failed */
 		bootstrap = cf_text(json_object_get(session->result, "target"), "bootstrap");
-	if (strcmp(cf_text(row, "baseline"), "new") == 0 && cf_baseline_case(&session->baseline, cf_text(row, "id"))->id)
+	if (strcmp(cf_text(row, "baseline"), "new") == 0 &&
+	    cf_baseline_case(&session->baseline, cf_text(row, "id"))->id)
 		failed = cf_repeat_add_path(&repeat, "--baseline", session->given->baseline, baseline);
 	for (size_t i = 0; i < session->repeat.n; i++)
 		failed |= kt_list_add(&repeat, session->repeat.v[i]);

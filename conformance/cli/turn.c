@@ -18,9 +18,8 @@ static void announce(const char *program, const char *text)
 
 static int await(struct cf_setup *setup, bool *has_waited)
 {
-	struct kc_turn turn = {.wait_ms = KC_TURN_MINUTES * 60000 - setup->waited_ms,
-			       .stop = &cf_interrupted,
-			       .on_wait = announce};
+	struct kc_turn turn = {
+		.wait_ms = KC_TURN_MINUTES * 60000 - setup->waited_ms, .stop = &cf_interrupted, .on_wait = announce};
 	struct kt_err err = {0};
 
 	cf_limits_heed_signals(setup->target.limits);

@@ -87,6 +87,8 @@ static int make(struct fb_cluster *cluster, int32_t node, const struct wanted *w
 		env.log = NULL;
 	if (!is_what_they_ask_for(present, classes, &lookup))
 		code = fb_observer_new(classes, &env, out, &why);
+	if (*out)
+		fb_observer_note_options(*out, wanted->options);
 	kw_arena_fini(&lookup.arena);
 	if (code || (wanted->strict && why.code))
 		kt_fail(err, why.code, "%s", why.text);

@@ -243,6 +243,7 @@ static void get_observer(const struct fb_ask *ask, const char *rest, struct fb_a
 		if (!observer)   /* the broker is still starting */
 			continue;
 		one = with_metrics ? fb_observer_json(observer) : fb_observer_counters_json(observer);
+		fb_mask_json(cluster, json_object_get(one, "options"));
 		json_object_set_new(one, "node", json_integer(cluster->nodes[i].id));
 		json_array_append_new(answer->json, one);
 		fb_observer_unref(observer);

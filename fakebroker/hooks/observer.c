@@ -45,6 +45,7 @@ struct fb_observer {
 	atomic_int refs;
 	atomic_bool closing;
 	char *classes;
+	json_t *options;                         /* that override the configuration, or NULL */
 	bool queued, idle;
 	const atomic_uint_fast64_t *passed;      /* exchanges that an idle observer was not shown, or NULL */
 	atomic_uint_fast64_t passed_before;
@@ -179,6 +180,7 @@ static void free_observer(struct fb_observer *observer)
 		fb_class_release(&watcher->ref);
 	}
 	free(observer->classes);
+	json_decref(observer->options);
 	free(observer);
 }
 
@@ -530,7 +532,13 @@ static json_t *observer_json(struct fb_observer *observer, bool with_metrics)
 
 	for (i = 0; i < observer->n; i++)
 		json_array_append_new(list, watcher_json(&observer->watchers[i], with_metrics));
-	return json_pack("{s:s, s:o}", "classes", observer->classes, "observers", list);
+	return json_pack("{s:s, s:o*, s:o}", "classes", observer->classes, "options",
+			 json_object_size(observer->options) ? json_deep_copy(observer->options) : NULL, "observers", list);
+}
+
+void fb_observer_note_options(struct fb_observer *observer, const json_t *options)
+{
+	observer->options = json_deep_copy(options);
 }
 
 json_t *fb_observer_json(struct fb_observer *observer)

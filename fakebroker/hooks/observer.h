@@ -126,6 +126,8 @@ int fb_observer_close(struct fb_observer *observer, int64_t timeout_ms, struct k
 json_t *fb_observer_json(struct fb_observer *observer);
 /* The same with empty metrics, which are costly to collect. */
 json_t *fb_observer_counters_json(struct fb_observer *observer);
+/* Lets these two show the options that override the configuration. Call it before the observer is shared. */
+void fb_observer_note_options(struct fb_observer *observer, const json_t *options);
 
 /* The same as Prometheus text, of n observers that differ by the value of the label `node`; each metric's name has the
  * prefix `kassay_`. New string, for free(); NULL if memory is short. */

@@ -20,13 +20,14 @@ struct kt_output {
 /* clang-format on */
 
 #define KT_PREVIOUS "previous"
-#define KT_OVERWRITES_INPUT "--out would overwrite %s, which is an input file; copy it elsewhere, or choose another directory"
+#define KT_OVERWRITES_INPUT \
+	"--out would overwrite %s, which is an input file; copy it elsewhere, or choose another directory"
 
 struct kt_clearing {
 	/* The words that may name a file to read: the arguments, the values of unknown options, and those of options
 	 * other than --out that take a FILE, PATH, DIR or *.json. */
 	const struct kt_list *inputs;
-	const char *out; /* whose subfolder KT_PREVIOUS gets the files; NULL to delete them */
+	const char *out;  /* whose subfolder KT_PREVIOUS gets the files; NULL to delete them */
 	bool only_checks; /* that no input has the name of an output */
 };
 
@@ -36,7 +37,8 @@ int kt_outdir_clear(const char *dir, const struct kt_output *outputs, const stru
 		    struct kt_err *err);
 /* Returns how to clear the directory of one result: by deleting its files, if the last whole result is kept already.
  * `results` describes the files that show a result; NULL stands for result.json. */
-struct kt_clearing kt_outdir_spare_kept(const char *dir, const struct kt_output *results, const struct kt_clearing *how);
+struct kt_clearing kt_outdir_spare_kept(const char *dir, const struct kt_output *results,
+					const struct kt_clearing *how);
 
 /* Before a command with cli->clear_output. Takes `inputs`. */
 int kt_outdir_set_aside(const struct kt_cli *cli, struct kt_list inputs, struct kt_err *err);

@@ -32,7 +32,8 @@ static void clear_logs(const char *dir, const struct kt_clearing *how, struct kt
 	json_decref(result);
 }
 
-/* An input may be a directory, of payloads or of a worker's results. `is_replaced`: the command writes a result there. */
+/* An input may be a directory, of payloads or of a worker's results. `is_replaced`: the command writes a result there.
+ */
 static int clear(const char *dir, bool is_replaced, const struct kt_clearing *how, struct kt_err *err)
 {
 	struct kt_clearing own = kt_outdir_spare_kept(dir, NULL, how);
@@ -42,8 +43,9 @@ static int clear(const char *dir, bool is_replaced, const struct kt_clearing *ho
 		return 0;
 	if (kt_input_at(how->inputs, dir)) {
 		snprintf(path, sizeof path, "%s/result.json", dir);
-		return how->only_checks && kt_outdir_has_result(dir) ? kt_fail(err, KT_EUSAGE, KT_OVERWRITES_INPUT, path)
-								     : 0;
+		return how->only_checks && kt_outdir_has_result(dir)
+			       ? kt_fail(err, KT_EUSAGE, KT_OVERWRITES_INPUT, path)
+			       : 0;
 	}
 	clear_logs(dir, &own, err);
 	return kt_outdir_clear(dir, outputs, &own, err);

@@ -13,7 +13,7 @@ struct lg_lease_spec {
 	const struct kc_login *login;
 	bool is_exclusive;
 	/* Of the lease's topic, which is created like the others. Without a base, there are none. */
-	const char *base; /* see kc_load_prefix() */
+	const char *base;	/* see kc_load_prefix() */
 	int replication_factor; /* 0: lg_default_replication_factor() */
 	struct lg_properties configs;
 };

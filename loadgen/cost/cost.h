@@ -209,7 +209,8 @@ struct lg_switcher {
 	struct lg_blocks *blocks;    /* whose topic and client id are changed */
 	const char *command_config;  /* the user's file of client settings, or NULL */
 	bool changed;
-	struct lg_in_force before;   /* of a fakebroker; the options of an earlier PUT cannot be read */
+	struct lg_in_force before;   /* of a fakebroker */
+	json_t *options;             /* that a PUT has given those observers, or NULL */
 	int nsaved;
 	struct lg_saved *saved;      /* of the topic, or of each broker with the agent */
 	struct kw_arena arena;

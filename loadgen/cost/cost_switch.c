@@ -19,6 +19,7 @@
 #define KEEP "observer.keep"
 /* Collecting an observer's metrics after every slice would take the broker longer than the slice does. */
 #define WITHOUT_METRICS "/v1/observer?metrics=0"
+#define CANNOT_RESTORE "cannot start: the observers \"%.200s\" could not be restored afterwards, because "
 
 /* ---- observers ---- */
 
@@ -56,7 +57,9 @@ static int check_same(json_t *brokers, struct kt_err *err)
 			       "brokers");
 	json_array_foreach(brokers, i, broker)
 		if (strcmp(lg_string(broker, "classes"), lg_string(first, "classes")) != 0 ||
-		    strcmp(mode_of(broker), mode_of(first)) != 0)
+		    strcmp(mode_of(broker), mode_of(first)) != 0 ||
+		    json_object_size(json_object_get(broker, "options")) !=
+			    json_object_size(json_object_get(first, "options")))
 			return kt_fail(err, KT_EPEER,
 				       "cannot start: the brokers do not all have the same observers, and loadgen "
 				       "can restore only one observer configuration; configure all brokers alike");
@@ -367,6 +370,23 @@ static int save_topic(struct lg_switcher *switcher, const struct lg_variant *b, 
 	return save(switcher, switcher->blocks->conn, LG_RESOURCE_TOPIC, switcher->saved, err);
 }
 
+static int save_fakebroker(struct lg_switcher *switcher, struct kt_err *err)
+{
+	json_t *brokers = lg_control_call(switcher->target->control, "GET", WITHOUT_METRICS, NULL, err);
+	json_t *options = json_object_get(json_array_get(brokers, 0), "options"), *value;
+	const char *name;
+
+	if (brokers && take_observers(brokers, &switcher->before, err) == 0 && switcher->before.replaced)
+		kt_fail(err, KT_EUSAGE, CANNOT_RESTORE "one of them has failed to start", switcher->before.classes);
+	json_object_foreach (options, name, value)
+		if (strstr(KT_MASKED_CONFIG(name, lg_string(options, name)), KT_HIDDEN))
+			kt_fail(err, KT_EUSAGE, CANNOT_RESTORE "their option %s has a secret; set it in the broker's "
+				"configuration instead", switcher->before.classes, name);
+	switcher->options = json_incref(options);
+	json_decref(brokers);
+	return err->code;
+}
+
 int lg_switcher_save(struct lg_switcher *switcher, const struct lg_variant *b, struct kt_err *err)
 {
 	static const char *const of_agent[] = {OBSERVERS "=", KEEP "="};
@@ -380,7 +400,7 @@ int lg_switcher_save(struct lg_switcher *switcher, const struct lg_variant *b, s
 	if (switcher->target->what == LG_SWITCH_VALIDATOR)
 		return save_topic(switcher, b, err);
 	if (switcher->target->control)
-		return call_observer(switcher, NULL, &switcher->before, err);
+		return save_fakebroker(switcher, err);
 	for (int i = 0; i < brokers->n && !err->code; i++) {
 		saved[i].name = kw_sprintf(&switcher->arena, "%d", (int)brokers->v[i].id);
 		if (!saved[i].name)
@@ -447,7 +467,8 @@ static void restore_all(struct lg_switcher *switcher, int64_t deadline, struct k
 
 int lg_switcher_fini(struct lg_switcher *switcher, int64_t deadline, struct kt_err *err)
 {
-	struct lg_variant before = {switcher->before.classes, switcher->before.queued ? "queued" : "inline", NULL};
+	struct lg_variant before = {switcher->before.classes, switcher->before.queued ? "queued" : "inline",
+				    switcher->options};
 	struct kt_err why = {0};
 	struct lg_in_force now;
 
@@ -456,6 +477,7 @@ int lg_switcher_fini(struct lg_switcher *switcher, int64_t deadline, struct kt_e
 			before.classes, why.text);
 	if (switcher->changed)
 		restore_all(switcher, deadline, err);
+	json_decref(switcher->options);
 	kw_arena_fini(&switcher->arena);
 	return err->code;
 }

@@ -18,8 +18,9 @@ static void put_quoted(const char *text, FILE *out)
 
 static void print_curl(const struct lg_switcher *switcher, FILE *out)
 {
-	json_t *body = json_pack("{s:s, s:s, s:{}}", "classes", switcher->before.classes, "mode",
-				 switcher->before.queued ? "queued" : "inline", "options");
+	json_t *body = json_pack("{s:s, s:s, s:o}", "classes", switcher->before.classes, "mode",
+				 switcher->before.queued ? "queued" : "inline", "options",
+				 switcher->options ? json_incref(switcher->options) : json_object());
 	char *text = json_dumps(body, 0);
 
 	fprintf(out, "  curl -X PUT %s/v1/observer -d '", switcher->target->control);

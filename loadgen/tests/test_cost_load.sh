@@ -79,11 +79,22 @@ endless() {
 	running=$!
 	await 'B is under load' control_holds partitions/cost/0 ".logEndOffset > $before + 100"
 }
+audit() {
+	curl -fsS -X PUT "$control/v1/observer" >/dev/null \
+		-d "{\"classes\": \"AuditObserver\", \"options\": {\"AuditObserver.file\": \"$1\"}}" || bad 'the audit starts'
+}
+mkdir -p "$dir/https:"
+audit "$dir/https://me:hunter2@audit"
+expect 2 'an observer with a secret option' cost --observer TrafficObserver "${short[@]}"
+says 'could not be restored afterwards'
+check 'which stays hidden' control_holds observer 'tostring | contains("hunter2") | not'
+audit "$dir/audit.jsonl"
 endless --observer TrafficObserver
 kill -HUP $running
 wait $running
 equal 'a hangup stops it' $? 4
-equal 'and restores the observers' "$(curl -s "$control/v1/observer" | jq -r '.[0].classes')" NoOpObserver
+check 'and restores the observers' control_holds observer \
+	".[] | .classes == \"AuditObserver\" and .options == {\"AuditObserver.file\": \"$dir/audit.jsonl\"}"
 endless --validator AllowAll
 for action in stop start; do
 	curl -s -X POST "$control/v1/nodes/{1,2}/$action" >/dev/null

@@ -116,7 +116,7 @@ struct lg_traffic {
 	struct lg_traffic_spec spec;
 	const struct lg_workload *workload;
 	char prefix[KC_TOPIC_NAME_SIZE]; /* of topic names and group ids */
-	struct kw_str *topics; /* PREFIX-0, PREFIX-1, ... */
+	struct kw_str *topics;		 /* PREFIX-0, PREFIX-1, ... */
 	int replication_factor;
 	struct lg_roles roles;
 	struct lg_load *load;	 /* NULL in a measurement; see lg_traffic_verify() */

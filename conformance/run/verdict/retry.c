@@ -24,7 +24,8 @@ bool cf_is_redirect(int error, enum cf_role role)
 /* Returns the API with which the step waits for a change of the cluster's metadata to show, or -1. */
 static int awaited_metadata(const struct cf_step *step)
 {
-	int api = step->verb->run == CF_VERB(describe) ? KW_API_DescribeConfigs : kw_api_key(cf_text(step->args, "api"));
+	int api =
+		step->verb->run == CF_VERB(describe) ? KW_API_DescribeConfigs : kw_api_key(cf_text(step->args, "api"));
 
 	switch (api) {
 	case KW_API_ApiVersions:

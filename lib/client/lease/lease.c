@@ -61,7 +61,7 @@ static void replace_topic(struct kc_lease *lease)
 	    !topics->ops->create(topics->arg, topic))
 		return;
 	if (*lease->topic)
-		topics->ops->delete(topics->arg, lease->topic, &(struct kt_err){0});
+		topics->ops->delete (topics->arg, lease->topic, &(struct kt_err){0});
 	memcpy(lease->topic, topic, sizeof topic);
 }
 
@@ -122,8 +122,8 @@ static void open_file(struct kc_lease *lease)
 /* Any change may make the lease conflict with a run that has already looked for others. */
 static void note_change(struct kc_lease *lease)
 {
-	json_t *line = json_pack("{s:s, s:i, s:O, s:I, s:b}", "program", lease->program, "pid", (int)getpid(), "cluster",
-				 lease->cluster, "start", (json_int_t)lease->terms.start, "exclusive",
+	json_t *line = json_pack("{s:s, s:i, s:O, s:I, s:b}", "program", lease->program, "pid", (int)getpid(),
+				 "cluster", lease->cluster, "start", (json_int_t)lease->terms.start, "exclusive",
 				 lease->terms.is_exclusive);
 
 	if (lease->file && json_dumpf(line, lease->file, JSON_COMPACT) == 0 && fputc('\n', lease->file) != EOF)
@@ -163,7 +163,8 @@ void kc_lease_take(struct kc_lease *lease, const char *program, const char *boot
 
 void kc_lease_locate(struct kc_lease *lease, const char *cluster_id, json_t *addresses, struct kc_lease_topics topics)
 {
-	json_t *before = json_deep_copy(lease->cluster), *known = json_object_get(lease->cluster, "addresses"), *address;
+	json_t *before = json_deep_copy(lease->cluster), *known = json_object_get(lease->cluster, "addresses"),
+	       *address;
 	size_t i;
 
 	json_object_set_new(lease->cluster, "id", json_string(cluster_id));
@@ -216,7 +217,7 @@ static bool withdraw_topic(const struct kc_lease *lease, bool has_leftovers, str
 
 	if (has_leftovers && !topics->ops->create(topics->arg, name_topic(expired, lease, -MINUTES_AHEAD)))
 		return false;
-	return topics->ops->delete(topics->arg, lease->topic, err) == 0 && !has_leftovers && !stays_listed(lease);
+	return topics->ops->delete (topics->arg, lease->topic, err) == 0 && !has_leftovers && !stays_listed(lease);
 }
 
 int kc_lease_release(struct kc_lease *lease, bool has_leftovers, struct kt_err *err)

@@ -49,8 +49,8 @@ struct kc_lease_topics {
 struct kc_lease {
 	const char *program;
 	struct kc_lease_terms terms;
-	bool is_settled;   /* it is known to be younger than every lease that may have overlooked it */
-	json_t *cluster;   /* {"id", "addresses"}; the id is "" until it is known */
+	bool is_settled; /* it is known to be younger than every lease that may have overlooked it */
+	json_t *cluster; /* {"id", "addresses"}; the id is "" until it is known */
 	struct kc_lease_topics topics;
 	char path[PATH_MAX];
 	FILE *file;			/* or NULL */

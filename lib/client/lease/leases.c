@@ -27,7 +27,8 @@ static struct kc_other_lease *add(struct kc_leases *leases, uint32_t first)
 /* Cluster ids get copied between installations, and addresses repeat in containers, so both must match. */
 static bool is_same_cluster(json_t *a, json_t *b)
 {
-	const char *id_a = json_string_value(json_object_get(a, "id")), *id_b = json_string_value(json_object_get(b, "id"));
+	const char *id_a = json_string_value(json_object_get(a, "id")),
+		   *id_b = json_string_value(json_object_get(b, "id"));
 	json_t *address;
 	size_t i;
 

@@ -8,8 +8,8 @@ struct kc_other_lease {
 	uint32_t first; /* run number of its process */
 	struct kc_lease_terms terms;
 	bool is_alive, is_on_cluster;
-	bool was_met;			 /* by kc_leases_show_death() */
-	char *path;			 /* of its file, or NULL */
+	bool was_met;							    /* by kc_leases_show_death() */
+	char *path;							    /* of its file, or NULL */
 	char holder[KC_TOPIC_NAME_SIZE + sizeof "the run with the lease "]; /* for people */
 };
 

@@ -71,8 +71,8 @@ struct waiter {
 	struct kc_lease *lease;
 	struct kc_turn *turn;
 	int64_t deadline;
-	json_t *topics;	     /* the last listing that succeeded, because the other run may have stopped the broker */
-	bool is_fresh;	     /* it was tried after the last pause */
+	json_t *topics;	   /* the last listing that succeeded, because the other run may have stopped the broker */
+	bool is_fresh;	   /* it was tried after the last pause */
 	int64_t announced; /* the first number of the rival, or -1 */
 };
 
