@@ -440,7 +440,8 @@ static int replay_recorded(struct cf_setup *setup, const char *path, struct cf_i
 	struct kt_err err = {0};
 
 	/* The capture may bring the login that the probe lacks. */
-	if (status == KT_EXIT_ENGINE && setup->bootstrap && is_capture && setup->profile.cluster_wide == CF_CLAIMS_PRESENT) {
+	if (status == KT_EXIT_ENGINE && setup->bootstrap && is_capture &&
+	    setup->profile.cluster_wide == CF_CLAIMS_PRESENT) {
 		fprintf(stderr,
 			"%s: warning: the broker could not be probed, so the captured requests are sent without "
 			"first creating their topics\n", PROGRAM);

@@ -111,8 +111,8 @@ static bool is_current(const char *dir)
 	return is_done;
 }
 
-/* If --rerun names the result in --out, it follows that file to its new place. A fragment must not replace the last whole
- * result there, so it gets another name. */
+/* If --rerun names the result in --out, it follows that file to its new place. A fragment must not replace the last
+ * whole result there, so it gets another name. */
 static int set_aside(const char *dir, const struct kt_clearing *how, struct kt_err *err)
 {
 	static char kept[PATH_MAX];

@@ -127,8 +127,8 @@ int cf_turn_begin(struct cf_setup *setup, bool is_exclusive, const char *program
 	kc_lease_keep(&setup->lease);
 	if (err.code)
 		fprintf(stderr,
-			"%s: warning: cannot read the broker's default topic configs (%s); cases may fail if they differ "
-			"from Kafka's defaults\n",
+			"%s: warning: cannot read the broker's default topic configs (%s); cases may fail if they "
+			"differ from Kafka's defaults\n",
 			program, err.text);
 	if (setup->profile.replication_factor > 1 && setup->profile.replication_factor != given_factor)
 		fprintf(stderr, "%s: the cluster demands replicated topics, so the replication factor is %d\n", program,

@@ -533,7 +533,8 @@ static json_t *observer_json(struct fb_observer *observer, bool with_metrics)
 	for (i = 0; i < observer->n; i++)
 		json_array_append_new(list, watcher_json(&observer->watchers[i], with_metrics));
 	return json_pack("{s:s, s:o*, s:o}", "classes", observer->classes, "options",
-			 json_object_size(observer->options) ? json_deep_copy(observer->options) : NULL, "observers", list);
+			 json_object_size(observer->options) ? json_deep_copy(observer->options) : NULL,
+			 "observers", list);
 }
 
 void fb_observer_note_options(struct fb_observer *observer, const json_t *options)

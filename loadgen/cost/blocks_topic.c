@@ -74,7 +74,8 @@ static int make_topic(struct lg_blocks *blocks, const struct lg_blocks *twin, bo
 	const struct kc_node *nodes;
 	struct kc_conn *conn;
 
-	topic.replicationFactor = (int16_t)lg_default_replication_factor((int)kc_cluster_nodes(blocks->cluster, &nodes));
+	topic.replicationFactor =
+		(int16_t)lg_default_replication_factor((int)kc_cluster_nodes(blocks->cluster, &nodes));
 	if (twin) {
 		copy_topic(blocks, twin, &topic, err);
 	} else if (topic.replicationFactor > 1 && topic.numPartitions > 1) {
@@ -174,7 +175,8 @@ static bool is_missing(struct lg_blocks *blocks, const char *topic)
 	const struct kw_MetadataResponse *metadata =
 		kc_cluster_metadata(blocks->cluster, topic, soon(), &blocks->arena, &(struct kt_err){0});
 
-	return metadata && metadata->topics.n == 1 && metadata->topics.v->errorCode == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
+	return metadata && metadata->topics.n == 1 &&
+	       metadata->topics.v->errorCode == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
 }
 
 /* Two clusters get the same name, by which they are found to be one. */

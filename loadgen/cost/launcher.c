@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "lib/process/output.h"
+#include "lib/text/opt.h"
 #include "loadgen/cost/process.h"
 #include "loadgen/cost/progress.h"
 #include "loadgen/workload/clock.h"
@@ -38,10 +39,12 @@ static int await_ready_line(struct lg_launched *broker, int which, struct kt_err
 			return 0;
 		if (lg_stopped())
 			return kt_fail(err, KT_ETIMEOUT, "stopped");
+		int code = broker->supervisor.exit_code;
+
 		if (has_ended)
-			return kt_fail(err, broker->supervisor.exit_code == KX_COMMAND_NOT_RUN ? KT_EUSAGE : KT_EPEER,
+			return kt_fail(err, code == KX_COMMAND_NOT_RUN || code == KT_EXIT_USAGE ? KT_EUSAGE : KT_EPEER,
 				       "cannot start %s: the launcher exited with code %d before it was ready%s",
-				       names[which], broker->supervisor.exit_code,
+				       names[which], code,
 				       which == LG_B && broker->is_first
 					       ? "; check --change, and that the launcher has no fixed port or "
 						 "directory"

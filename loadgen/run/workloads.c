@@ -239,9 +239,8 @@ void lg_workload_print(const json_t *phase, FILE *out)
 		if (json_integer_value(value) > 0)
 			lg_printf(out, "  failed       %-10lld %s requests\n", json_integer_value(value), api);
 	json_array_foreach (json_object_get(workload, "kept"), i, value)
-		lg_printf(
-			out,
-			"  note: the verification failed, so the topics and groups \"%s-*\" were not deleted; " LG_CLEANUP_HINT
-			"\n",
-			json_is_string(value) ? json_string_value(value) : "");
+		lg_printf(out,
+			  "  note: the verification failed, so the topics and groups \"%s-*\" were not "
+			  "deleted; " LG_CLEANUP_HINT "\n",
+			  json_is_string(value) ? json_string_value(value) : "");
 }

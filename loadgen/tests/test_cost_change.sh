@@ -54,9 +54,9 @@ expect 2 'a Java class on a fakebroker' cost --change metric.reporters=com.examp
 says 'loads no Java classes'
 expect 2 'a launcher that drops its arguments' cost "${change[@]}" -- bash -c "'$dir/launcher' env"
 says 'did not take effect'
-expect 4 'an observer that is replaced' cost --change observer.class.name=SlowObserver \
-	--change observer.SlowObserver.close.us=soon "${launcher[@]}"
-says soon
+expect 4 'an observer that is replaced' cost --change observer.class.name=FailingObserver \
+	--change observer.FailingObserver.create=true "${launcher[@]}"
+says deliberately
 expect 4 'a validator that is never called' cost --change record.validator.classes=Slow \
 	--change=record.validator.Slow.{ms=1,topics=orders} "${launcher[@]}"
 says 'checked 0 records'

@@ -81,7 +81,8 @@ endless() {
 }
 audit() {
 	curl -fsS -X PUT "$control/v1/observer" >/dev/null \
-		-d "{\"classes\": \"AuditObserver\", \"options\": {\"AuditObserver.file\": \"$1\"}}" || bad 'the audit starts'
+		-d "{\"classes\": \"AuditObserver\", \"options\": {\"AuditObserver.file\": \"$1\"}}" ||
+		bad 'the audit starts'
 }
 mkdir -p "$dir/https:"
 audit "$dir/https://me:hunter2@audit"

@@ -60,7 +60,8 @@ leaves "mine.hlog previous $workers" produce --worker 3/3
 leaves "mine.hlog previous $workers" produce -b "$bootstrap" -t t -n 1 --payload-file "$dir/missing"
 leaves 'mine.hlog previous worker-0' produce --worker 1/2 -n many
 leaves "mine.hlog previous $workers" merge
-leaves "mine.hlog produce.hlog report.html result.json $workers" produce -b "$bootstrap" -t t -n 1 --payload-file "$dir/o/result.json"
+leaves "mine.hlog produce.hlog report.html result.json $workers" \
+	produce -b "$bootstrap" -t t -n 1 --payload-file "$dir/o/result.json"
 says 'result.json, which is an input'
 
 expect 2 'a missing worker' merge "$dir"/run/worker-{0,1} --out "$dir/run"

@@ -393,14 +393,14 @@ bool cf_items_lack_permission(const struct cf_items *items, const struct cf_targ
 	return lacks;
 }
 
-/* The guard lets only the cases with that footprint write to the cluster. A bounce of a launcher's command stops only the
- * run's own broker or proxy. */
+/* The guard lets only the cases with that footprint write to the cluster. A bounce of a launcher's command stops only
+ * the run's own broker or proxy. */
 bool cf_case_needs_cluster(const struct cf_case *cas, const struct cf_target *target)
 {
-	bool stops_broker = (cas->bounces[CF_BOUNCE_STOP] || cas->bounces[CF_BOUNCE_KILL]) && !target->profile->launcher;
+	bool bounces = cas->bounces[CF_BOUNCE_STOP] || cas->bounces[CF_BOUNCE_KILL];
 
-	return target->cluster_wide &&
-	       (stops_broker || cf_case_footprint(cas) == CF_WHOLE_CLUSTER || cf_case_tries_shared_configs(cas));
+	return target->cluster_wide && (cf_case_footprint(cas) == CF_WHOLE_CLUSTER ||
+					cf_case_tries_shared_configs(cas) || (bounces && !target->profile->launcher));
 }
 
 bool cf_items_need_cluster(const struct cf_items *items, const struct cf_target *target)

@@ -68,7 +68,9 @@ mv "$out"/previous/* "$out"
 sum=$(cksum <"$out/result.json")
 expect 1 'a rerun into the same directory' run --rerun "$out/result.json" --out "$out"
 equal 'keeps no other format' "$(files)" './failures ./failures/records.crc.mismatch@v9 ./report.html ./result.json'
-is_kept() { equal "$1" "$(files previous | sed 's| ./rerun.json||') $(cksum <"$out/previous/result.json")" "$earlier $sum"; }
+is_kept() {
+	equal "$1" "$(files previous | sed 's| ./rerun.json||') $(cksum <"$out/previous/result.json")" "$earlier $sum"
+}
 is_kept 'but the whole result'
 cp "$out/result.json" "$dir/fragment.json"
 expect 1 'a rerun of that rerun' run --rerun "$out/result.json" --out "$out"

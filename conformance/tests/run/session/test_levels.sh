@@ -62,7 +62,8 @@ rules '{"match": {"api": "DescribeConfigs", "fields": {"resources.configurationK
 	"action": {"set": {"results.configs.value": "86400002"}}}'
 expect 0 'a config that shows late' "$build/conformance" replay "$dir/late.json" -b "$bootstrap"
 rules
-expect 1 'and one that never does' "$build/conformance" replay "$dir/late.json" -b "$bootstrap" --profile "$dir/hasty.json"
+expect 1 'and one that never does' "$build/conformance" replay "$dir/late.json" -b "$bootstrap" \
+	--profile "$dir/hasty.json"
 
 # The versions of ApiVersions that show levels begin to fail during the case's first step.
 jq '.steps = [{send: {api: "ListTransactions", body: {}}, expect: {}}] + .steps' "$dir/bare.json" >"$dir/blind.json"

@@ -55,7 +55,8 @@ says ': 0 found'
 
 # ---- loads ----
 
-echo '{"topics": 3, "producers": [{"share": 2}], "consumers": [{"groups": 2, "fetch": 1, "heartbeat": 1}]}' >"$dir/w.json"
+echo '{"topics": 3, "producers": [{"share": 2}], "consumers": [{"groups": 2, "fetch": 1, "heartbeat": 1}]}' \
+	>"$dir/w.json"
 names() { curl -fsS "$control/v1/status" | jq -r '[.topics[].name | select(startswith("__") | not)] | join(" ")'; }
 # is_cleaned PREFIX COMMAND...: kills the command once it writes.
 is_cleaned() {
