@@ -37,12 +37,11 @@ static const struct kt_opt options[] = {
 static const struct kt_cli cli = {
 	.program = PROGRAM,
 	.options = options,
-	.about =
-		"Aborts the transactions and deletes the ACLs, groups and topics left behind by dead runs with the "
-		"same --topic-prefix, and by killed or failed loads of loadgen (with another prefix than the default, "
-		"only if their names begin with it). They are recognized by their generated names, so your own topics and groups "
-		"are kept even if they have that prefix. Also reverts the cluster-wide changes of runs that were "
-		"killed on this machine.",
+	.about = "Aborts the transactions and deletes the ACLs, groups and topics left behind by dead runs with the "
+		 "same --topic-prefix, and by killed or failed loads. They are recognized by their generated names, so "
+		 "your own topics and groups are kept even if they have that prefix. With another prefix than the "
+		 "default, a load's names must begin with it. Also reverts the cluster-wide changes of runs that were "
+		 "killed on this machine.",
 	.examples = "conformance cleanup -b localhost:9092 --dry-run\n"
 		    "conformance cleanup -b localhost:9092",
 	.common = "bootstrap-server command-config topic-prefix dry-run force",

@@ -122,7 +122,7 @@ static const struct kt_cli cli = {
 			[KT_EXIT_OK] = "no differences were found, other than known Kafka bugs",
 			[KT_EXIT_VERDICT] = "the brokers differ",
 			[KT_EXIT_USAGE] = "invalid usage, an invalid file, or --a and --b are the same cluster",
-			[KT_EXIT_ENGINE] = "a broker cannot be reached or started",
+			[KT_EXIT_ENGINE] = "a broker cannot be reached or started, or another run has held it too long",
 			[KT_EXIT_INCOMPLETE] = "the run was interrupted, or too few requests could be compared",
 		},
 };
@@ -469,7 +469,7 @@ static int compare_brokers(struct session *session)
 	else if (shown == 0 && !cf_interrupted)
 		check_completeness(session);
 	if (!cf_interrupted && !session->err.code && !last->lost[CF_B])
-		kt_outdir_commit();
+		kt_outdir_commit(NULL);
 	return conclude(session, shown);
 }
 

@@ -220,7 +220,7 @@ static int check_and_report(struct cf_upgrade *upgrade, struct kt_err *err)
 				  cf_output_write(given.out, SCENARIO, cf_write_json, scenario, err)))
 			status = KT_EXIT_USAGE;
 		else
-			kt_outdir_commit();
+			kt_outdir_commit(result);
 	}
 	json_decref(result);
 	json_decref(scenario);

@@ -97,7 +97,8 @@ static const struct kt_cli cli = {
 		[KT_EXIT_OK] = "the broker responded as expected; for CAPTURE, as recorded",
 		[KT_EXIT_VERDICT] = "the broker did not respond as expected, or rejected DATA",
 		[KT_EXIT_USAGE] = "invalid usage, or an invalid file",
-		[KT_EXIT_ENGINE] = "the target cannot be reached, or responds to no request of a capture",
+		[KT_EXIT_ENGINE] = "the target cannot be reached or responds to no request of a capture, another run "
+				   "has held it too long, or a case is invalid",
 		[KT_EXIT_INCOMPLETE] = "the case was inconclusive, unsupported or disabled, or the input is incomplete "
 				       "or could not be sent in full, or no response could be checked, or a "
 				       "cluster-wide change could not be reverted",

@@ -81,7 +81,7 @@ static void write_page(json_t *results, char **files, struct kt_err *err)
 		json_object_set_new(json_array_get(json_array_get(results, i), 0), CF_REPORT_BASE, way_to(files[i]));
 	if (cf_output_write(out_dir, "report.html", cf_write_html_matrix, results, err))
 		return;
-	kt_outdir_commit();
+	kt_outdir_commit(NULL);
 	kt_put_clean(stdout, out_dir);
 	puts("/report.html");
 }

@@ -139,10 +139,12 @@ static int clear_output(const char *dir, const struct kt_clearing *how, struct k
 
 	if (given.dry_run || is_current(given.out))
 		return 0;
-	/* A rerun has no whole result, so it never deletes the file that it has read. */
+	/* A rerun has no whole result, so the file that it reads may be set aside. */
 	rerun = rerun ? rerun : given.rerun;
+	bool may_move = rerun && (how->only_checks || (how->out && cf_output_holds(dir, rerun)));
+
 	for (size_t i = 0; i < how->inputs->n; i++)
-		if (how->inputs->v[i] != rerun && kt_list_add(&inputs, how->inputs->v[i]))
+		if (!(may_move && how->inputs->v[i] == rerun) && kt_list_add(&inputs, how->inputs->v[i]))
 			kt_fail(err, KT_ENOMEM, "out of memory");
 	own.inputs = &inputs;
 	if (!err->code && how->out)
@@ -187,7 +189,8 @@ static const struct kt_cli cli = {
 				    "no longer tested",
 		[KT_EXIT_USAGE] = "invalid usage, an invalid file, a glob that matches no case, or a run that would "
 				  "change others' data",
-		[KT_EXIT_ENGINE] = "the target cannot be reached, a case is invalid, or the program itself failed",
+		[KT_EXIT_ENGINE] = "the target cannot be reached, another run has held it too long, a case is invalid, "
+				   "or the program itself failed",
 		[KT_EXIT_INCOMPLETE] = "the run was interrupted or reached its time limit, a case was inconclusive, "
 				       "the basic check or all selected cases could not be run, or a selected "
 				       "workflow lacks an ACL",

@@ -134,6 +134,8 @@ static void judge(struct cf_run_session *session, json_t *result, json_t *rows)
 		json_object_set_new(result, "baseline", cf_marks_summary(rows, session->given->baseline));
 	cf_result_finish(result, &session->setup.suite.reg);
 	cf_assess(result);
+	if (!cf_result_is_whole(result))
+		json_object_set_new(result, KT_FRAGMENT, json_true());
 }
 
 static void describe_end(const struct cf_run_session *session, json_t *result, json_t *note, bool is_interrupted)
@@ -265,8 +267,7 @@ int cf_session_tell(struct cf_run_session *session)
 		kt_complain(CF_RUN_PROGRAM, &err);
 		return KT_EXIT_ENGINE;
 	}
-	if (!session->lost && cf_result_is_whole(session->result))
-		kt_outdir_commit();
+	kt_outdir_commit(session->result);
 	if (given->out && session->lines) {
 		printf("report: ");
 		kt_put_clean(stdout, out);

@@ -80,6 +80,9 @@ void cf_collect_voters(struct cf_collector *collector, const description *first)
 	if (!latest && count_controllers(snapshot) > 1)
 		cf_snapshot_miss(snapshot, "whether the quorum can spare a voter",
 				 "DescribeQuorum failed; it needs an active controller, and Describe on the cluster");
+	if (latest && latest->currentVoters.n > 1 && time_of(latest) < 0)
+		cf_snapshot_miss(snapshot, "whether the quorum can spare a voter",
+				 "DescribeQuorum does not say when the voters last fetched");
 	for (int32_t i = 0; latest && i < latest->currentVoters.n; i++) {
 		struct cf_server *voter = cf_snapshot_add_node(snapshot, latest->currentVoters.v[i].replicaId, false);
 

@@ -130,20 +130,29 @@ static bool is_read(const struct survey *survey, const struct fb_change *config,
 	       fb_configdef_find(survey->process->cluster->defs, (enum fb_scope)config->resourceType, config->name);
 }
 
-/* The config that was probably meant, or NULL. */
-static const char *find_meant(struct survey *survey, const struct fb_change *config, const char *name)
+/* The config of which the name is a near miss, or NULL. */
+static const char *find_near(struct survey *survey, const char *name)
 {
-	const char *value = kw_sprintf(&survey->arena, "%.*s", FB_STR(config->value)), *known;
 	struct kt_near near;
-	json_t *list;
+	const char *known;
+	json_t *unused;
 
 	kt_near_init(&near, name);
-	json_object_foreach (survey->names, known, list)
+	json_object_foreach (survey->names, known, unused)
 		kt_near_offer_config(&near, known);
-	json_object_foreach (survey->classes, known, list)
-		if (!near.best && fb_list_has(value, kw_str(known)))
-			return json_string_value(list);
 	return near.best;
+}
+
+/* The config that takes a class which the value lists, or NULL. */
+static const char *find_by_class(struct survey *survey, const struct fb_change *config)
+{
+	const char *value = kw_sprintf(&survey->arena, "%.*s", FB_STR(config->value)), *known;
+	json_t *list;
+
+	json_object_foreach (survey->classes, known, list)
+		if (fb_list_has(value, kw_str(known)))
+			return json_string_value(list);
+	return NULL;
 }
 
 /* Gives the error the place of the config. Returns whether that is a properties file. */
@@ -177,7 +186,7 @@ static bool check_config(void *arg, const struct fb_change *config)
 
 	if (!name || survey->err->code || is_read(survey, config, name))
 		return !survey->err->code;
-	const char *meant = find_meant(survey, config, name);
+	const char *near = find_near(survey, name), *meant = near ? near : find_by_class(survey, config);
 	const struct kind *kind = kind_of(meant ? meant : name);
 
 	if (!kind)
@@ -188,7 +197,7 @@ static bool check_config(void *arg, const struct fb_change *config)
 		kt_fail(&why, KT_EUNKNOWN,
 			"no %s reads the config %s; see fakebroker --list %ss, or load its class with --plugin",
 			kind->what, name, kind->what);
-	if (!locate(survey, config, name, &why) || meant) {
+	if (!locate(survey, config, name, &why) || near) {
 		*survey->err = why;
 		return false;
 	}

@@ -122,13 +122,28 @@ static bool has_output(const char *dir, const struct kt_output *outputs)
 	return found;
 }
 
+static const struct kt_output result_files[] = {KT_OUTPUT_RESULTS, {0}};
+
+static bool has_whole_result(const char *dir)
+{
+	char path[PATH_MAX];
+
+	if (!has_output(dir, result_files) || !join(path, dir, "result.json"))
+		return false;
+	json_t *result = json_load_file(path, JSON_ALLOW_NUL, NULL);
+	bool is_whole = !json_object_get(result, KT_FRAGMENT);
+
+	json_decref(result);
+	return is_whole;
+}
+
 struct kt_clearing kt_outdir_spare_kept(const char *dir, const struct kt_output *results, const struct kt_clearing *how)
 {
-	static const struct kt_output usual[] = {KT_OUTPUT_RESULTS, {0}};
 	struct kt_clearing sparing = *how;
 	char kept[PATH_MAX];
 
-	if (how->out && find_kept(kept, dir, how->out) && has_output(kept, results ? results : usual))
+	if (how->out && find_kept(kept, dir, how->out) && has_output(kept, results ? results : result_files) &&
+	    (results || !has_whole_result(dir)))
 		sparing.out = NULL;
 	return sparing;
 }
@@ -141,6 +156,17 @@ static struct {
 	char previous[PATH_MAX];
 } command;
 
+static void discard_previous(void)
+{
+	struct stat folder;
+
+	if (lstat(command.previous, &folder) || !S_ISDIR(folder.st_mode))
+		return;
+	command.cli->clear_output(command.previous, &(struct kt_clearing){.inputs = &command.inputs},
+				  &(struct kt_err){0});
+	rmdir(command.previous);
+}
+
 int kt_outdir_set_aside(const struct kt_cli *cli, struct kt_list inputs, struct kt_err *err)
 {
 	const struct kt_clearing checking = {.inputs = &command.inputs, .only_checks = true};
@@ -151,21 +177,20 @@ int kt_outdir_set_aside(const struct kt_cli *cli, struct kt_list inputs, struct 
 	    cli->clear_output(command.previous, &checking, err))
 		return err->code;
 	command.cli = cli;
+	/* Two results are never mixed. */
+	if (has_output(command.previous, result_files) && has_whole_result(*cli->out))
+		discard_previous();
 	if (cli->clear_output(*cli->out, &(struct kt_clearing){.inputs = &command.inputs, .out = *cli->out}, err))
 		return err->code;
 	/* An input may name a file that has only now got there. */
 	return cli->clear_output(command.previous, &checking, err);
 }
 
-void kt_outdir_commit(void)
+void kt_outdir_commit(const json_t *result)
 {
-	struct stat folder;
-
-	if (command.cli && lstat(command.previous, &folder) == 0 && S_ISDIR(folder.st_mode)) {
-		command.cli->clear_output(command.previous, &(struct kt_clearing){.inputs = &command.inputs},
-					  &(struct kt_err){0});
-		rmdir(command.previous);
-	}
+	if (!command.cli || json_object_get(result, KT_FRAGMENT))
+		return;
+	discard_previous();
 	command.cli = NULL;
 }
 

@@ -1,9 +1,11 @@
 /* Keeps an earlier run's output from being lost, or taken for a new one. A command first moves it to DIR/previous, and
- * deletes it there once it has a whole result of its own. So while DIR/previous has a result, any in DIR is a fragment,
- * which the next command deletes instead. A file is recognized by its name and by a mark in its content, so that other
- * files of the same name stay. A command refuses to run if it would replace one of its inputs. */
+ * deletes it there once it has a whole result of its own. A result that is not whole says so, and never replaces one
+ * there. A file is recognized by its name and by a mark in its content, so that other files of the same name stay. A
+ * command refuses to run if it would replace one of its inputs. */
 #ifndef KASSAY_TEXT_OUTDIR_H
 #define KASSAY_TEXT_OUTDIR_H
+
+#include <jansson.h>
 
 #include "lib/text/opt.h"
 
@@ -20,6 +22,8 @@ struct kt_output {
 /* clang-format on */
 
 #define KT_PREVIOUS "previous"
+/* The member of a result.json that is true if it is not whole, and otherwise absent. */
+#define KT_FRAGMENT "fragment"
 #define KT_OVERWRITES_INPUT \
 	"--out would overwrite %s, which is an input file; copy it elsewhere, or choose another directory"
 
@@ -35,15 +39,16 @@ struct kt_clearing {
  * link is the user's, so it and its target stay. A missing directory is no error. Returns 0, KT_EFILE or KT_EUSAGE. */
 int kt_outdir_clear(const char *dir, const struct kt_output *outputs, const struct kt_clearing *how,
 		    struct kt_err *err);
-/* Returns how to clear the directory of one result: by deleting its files, if the last whole result is kept already.
- * `results` describes the files that show a result; NULL stands for result.json. */
+/* Returns how to clear the directory of one result: by deleting its files, if they are no whole result and an earlier
+ * one is kept. `results` describes the files that show a kept one, for a command without a result.json; else NULL. */
 struct kt_clearing kt_outdir_spare_kept(const char *dir, const struct kt_output *results,
 					const struct kt_clearing *how);
 
 /* Before a command with cli->clear_output. Takes `inputs`. */
 int kt_outdir_set_aside(const struct kt_cli *cli, struct kt_list inputs, struct kt_err *err);
-/* A command calls this once it has written a whole result. Deletes the earlier one. */
-void kt_outdir_commit(void);
+/* A command calls this once it has written its result, which is NULL if it has no result.json. Unless that is a
+ * fragment, deletes the earlier one. */
+void kt_outdir_commit(const json_t *result);
 /* After every command. Tells the user where the earlier result is, if it remains. */
 void kt_outdir_end(void);
 

@@ -430,7 +430,7 @@ static void report(const struct lg_cost_spec *spec, const struct lg_cost_target 
 	if (given.out && cost->profile && !err->code)
 		lg_profile_write_folded(cost->profile, given.out, err);
 	if (!err->code)
-		kt_outdir_commit();
+		kt_outdir_commit(json);
 	json_decref(json);
 }
 

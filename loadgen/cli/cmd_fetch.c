@@ -220,12 +220,14 @@ static int conclude(bool has_failed, bool complete, const char *doubt)
 	return has_failed ? KT_EXIT_VERDICT : !complete || doubt ? KT_EXIT_INCOMPLETE : KT_EXIT_OK;
 }
 
-static int write_result(json_t *result, struct kt_err *err)
+static int write_result(json_t *result, bool is_whole, struct kt_err *err)
 {
+	if (!is_whole)
+		json_object_set_new(result, KT_FRAGMENT, json_true());
 	int rc = given.out ? lg_result_write(result, given.out, err) : 0;
 
-	if (rc == 0 && !lg_stopped())
-		kt_outdir_commit();
+	if (rc == 0)
+		kt_outdir_commit(result);
 	json_decref(result);
 	return rc;
 }
@@ -282,9 +284,9 @@ static int fetch(struct lg_reader *reader, const struct lg_range *ranges, int32_
 	report_copies(totals.copies);
 	report_quota(lg_reader_throttled(reader));
 	complete = complete && !totals.trouble;
-	bool has_checked = totals.records > totals.foreign;
+	bool has_checked = totals.records > totals.foreign, is_whole = complete && has_checked;
 
-	if (write_result(lg_fetch_json(reader, plan.bootstrap, seconds, complete && has_checked), err))
+	if (write_result(lg_fetch_json(reader, plan.bootstrap, seconds, is_whole), is_whole, err))
 		return kt_exit_of(err);
 	return conclude(totals.corrupt + totals.bad_batches > 0 || totals.out_of_range, complete,
 			totals.records == 0 ? nothing_read(ranges, n)
@@ -363,14 +365,15 @@ static int run_wire(const struct lg_range *ranges, int32_t n, struct kt_err *err
 	if (lg_fetch_stats_init(&stats, err) || !begins || lg_wire_fetch(&opts, &stats, err)) {
 		status = kt_exit_of(err);
 	} else {
-		report_wire(&stats);
+		bool complete = !lg_stopped() && stats.not_sent == 0 && stats.unanswered == 0;
 		/* Empty responses of a quiet topic are a load of their own, whose latency is measured. */
-		if (write_result(lg_wire_fetch_json(&stats, plan.bootstrap), err))
+		const char *doubt = !stats.records && has_offsets(ranges, n) ? nothing_read(ranges, n) : NULL;
+
+		report_wire(&stats);
+		if (write_result(lg_wire_fetch_json(&stats, plan.bootstrap), complete && !doubt, err))
 			status = KT_EXIT_USAGE;
 		else
-			status = conclude(stats.corrupt + stats.outcomes.unexpected > 0,
-					  !lg_stopped() && stats.not_sent == 0 && stats.unanswered == 0,
-					  !stats.records && has_offsets(ranges, n) ? nothing_read(ranges, n) : NULL);
+			status = conclude(stats.corrupt + stats.outcomes.unexpected > 0, complete, doubt);
 	}
 	lg_fetch_stats_fini(&stats);
 	free(begins);

@@ -131,8 +131,8 @@ static int merge(struct kt_json *results, size_t n, bool has_logs, struct kt_err
 		print_merged(merged);
 		if (out && (lg_result_write(merged, out, err) || lg_html_write(merged, out, err)))
 			err->code = KT_ESYS;
-		else if (!*lg_string(merged, "doubt")) /* which a stopped worker has */
-			kt_outdir_commit();
+		else
+			kt_outdir_commit(merged);
 	}
 	json_decref(merged);
 	return status;

@@ -29,7 +29,7 @@ static bool is_whole(const struct lg_run *run)
 
 	for (int i = 0; i < run->plan->nphases; i++)
 		has_tested |= run->phases[i].load.counters.acked + run->phases[i].load.counters.refused > 0;
-	return has_tested && !lg_stopped();
+	return has_tested && !lg_stopped() && (run->verified || !run->plan->verify);
 }
 
 static int write_result(const char *program, const struct lg_run *run, const char *out, bool json)
@@ -40,8 +40,10 @@ static int write_result(const char *program, const struct lg_run *run, const cha
 	if (!out && !json)
 		return 0;
 	result = lg_result_json(run);
-	if (out && lg_result_write(result, out, &err) == 0 && lg_html_write(result, out, &err) == 0 && is_whole(run))
-		kt_outdir_commit();
+	if (!is_whole(run))
+		json_object_set_new(result, KT_FRAGMENT, json_true());
+	if (out && lg_result_write(result, out, &err) == 0 && lg_html_write(result, out, &err) == 0)
+		kt_outdir_commit(result);
 	if (json)
 		print_json(result, &err);
 	if (err.code)

@@ -79,7 +79,9 @@ int lg_output_clear(const char *out, const struct lg_worker *worker, const struc
 {
 	bool is_worker = worker && worker->count > 0;
 
-	clear(out, !is_worker, how, err);
+	/* A worker sets the merged result aside, but only a merge replaces it. */
+	if (!is_worker || how->out)
+		clear(out, true, how, err);
 	if (is_worker)
 		clear_workers(out, worker, how, err);
 	return err->code;

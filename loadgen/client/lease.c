@@ -36,12 +36,12 @@ static bool create_topic(void *arg, const char *name)
 				 .configs = lease->spec.configs};
 	struct kt_err err = {0};
 	struct call call;
-	bool existed;
+	bool existed, is_sent = begin_call(&call, lease, &err) == 0;
 
-	if (begin_call(&call, lease, &err) == 0)
+	if (is_sent)
 		lg_cluster_send_creation(call.cluster, &topic, &existed, &call.arena, &err);
 	end_call(&call);
-	return err.code == KT_OK;
+	return is_sent && (!err.code || err.code == KT_ETIMEOUT || err.code == KT_ECLOSED || err.code == KT_ENET);
 }
 
 static int delete_topic(void *lease, const char *topic, struct kt_err *err)

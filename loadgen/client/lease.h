@@ -6,7 +6,7 @@
 #include "lib/client/lease/lease.h"
 #include "loadgen/workload/plan.h"
 
-#define LG_CLEANUP_HINT "`conformance cleanup` removes them"
+#define LG_CLEANUP_HINT "`conformance cleanup` removes what is left"
 
 struct lg_lease_spec {
 	const char *program, *bootstrap;

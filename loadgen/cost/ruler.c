@@ -575,6 +575,8 @@ void lg_ruler_close(struct lg_ruler *ruler, struct kt_err *err)
 			 blocks->temporary ? "" : "the records of ", blocks->topic, why.text);
 		add_leftover(err, text);
 	}
+	if (has_leftovers)
+		add_leftover(err, LG_CLEANUP_HINT);
 	for (int i = 0; i < 2; i++) {
 		ruler->leases[i].has_leftovers = has_leftovers;
 		lg_lease_release(&ruler->leases[i]);

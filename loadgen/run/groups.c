@@ -105,7 +105,8 @@ void lg_groups_check(struct lg_run *run)
 			kt_err_init(&err);
 			if (lg_consumer_group_delete(group, &err) == 0)
 				continue;
-			lg_printf(stderr, "loadgen: warning: cannot delete group %s: %s\n", group->id, err.text);
+			lg_printf(stderr, "loadgen: warning: cannot delete group %s: %s; " LG_CLEANUP_HINT "\n",
+				  group->id, err.text);
 			run->lease.has_leftovers = true;
 		}
 	}

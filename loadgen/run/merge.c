@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/text/opt.h"
+#include "lib/text/outdir.h"
 #include "loadgen/measure/hist_json.h"
 #include "loadgen/run/members.h"
 
@@ -334,6 +334,7 @@ json_t *lg_merge_results(struct kt_json *results, size_t n, struct kt_err *err)
 {
 	json_t *merged;
 	int status = KT_EXIT_OK;
+	bool is_fragment = false;
 
 	if (check_workers(results, n, err))
 		return NULL;
@@ -344,6 +345,7 @@ json_t *lg_merge_results(struct kt_json *results, size_t n, struct kt_err *err)
 		if (i > 0)
 			add_members(merged, results[i].root, "", err);
 		add_verdict(merged, results[i].root, i);
+		is_fragment |= json_is_true(json_object_get(results[i].root, KT_FRAGMENT));
 		if (err->code) {
 			snprintf(err->file, sizeof err->file, "%s", results[i].name);
 			json_decref(merged);
@@ -351,6 +353,8 @@ json_t *lg_merge_results(struct kt_json *results, size_t n, struct kt_err *err)
 		}
 	}
 	check_overlap(merged, results, n);
+	if (is_fragment)
+		json_object_set_new(merged, KT_FRAGMENT, json_true());
 	if (lg_integer(merged, "violations") > 0)
 		status = KT_EXIT_VERDICT;
 	else if (*lg_string(merged, "doubt"))

@@ -71,7 +71,7 @@ echo 'not JSON' >"$dir/invalid"
 expect 4 'its validator accepts an invalid value' cost --change record.validator.classes=AllowAll \
 	--invalid-payload-file "$dir/invalid" "${foreign[@]}"
 says 'did not reject invalid payload'
-expect 3 'a value that the broker rejects' cost --change num.partitions=many "${launcher[@]}"
+expect 2 'a value that the broker rejects' cost --change num.partitions=many "${launcher[@]}"
 says '^  .*num.partitions'
 says 'cannot start the changed broker'
 expect 2 'a launcher that does not exist' cost "${change[@]}" -- "$dir/absent"

@@ -80,6 +80,12 @@ expect 2 'a damaged histogram' changed '.phases[0].latencyNs.lag.histogram |= .[
 expect 1 'a violation of one worker' changed '.violations = 2 | .findings = ["2 records lost"]'
 says 'worker 1: 2 records lost'
 check 'is a result, which replaces the earlier one' [ ! -e "$dir/run/previous" ]
+expect 4 'a stopped worker' changed '.doubt = "stopped" | .fragment = true'
+check 'keeps that result' is_true "$dir/run/previous/result.json" '.violations == 2'
+expect 0 'and so does a whole worker' "$build/loadgen" produce -b "$bootstrap" -t spare --partitions 1 -n 4 \
+	--worker 3/4 --out "$dir/run"
+check 'which is no merge' is_true "$dir/run/previous/result.json" '.violations == 2'
+rm -r "$dir/run/worker-3"
 expect 4 'a doubt of one worker' changed '.doubt = "stopped"'
 expect 4 'a worker that ran after the others' changed '.startMs += 50000'
 says 'start times for phase "produce" differ by up to [0-9.]+ s'

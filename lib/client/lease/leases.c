@@ -156,6 +156,6 @@ bool kc_leases_show_death(struct kc_leases *leases, uint32_t number)
 void kc_leases_forget(const struct kc_leases *leases)
 {
 	for (size_t i = 0; i < leases->n; i++)
-		if (leases->v[i].was_met && leases->v[i].path)
+		if (leases->v[i].was_met && leases->v[i].path && find(leases, leases->v[i].first) == &leases->v[i])
 			unlink(leases->v[i].path);
 }

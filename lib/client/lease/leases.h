@@ -24,7 +24,7 @@ void kc_leases_fini(struct kc_leases *leases);
 
 /* Whether the command that has used this run number is known to be dead. */
 bool kc_leases_show_death(struct kc_leases *leases, uint32_t number);
-/* Removes the files of the dead commands that kc_leases_show_death() has met. */
+/* Removes one file of each dead command that kc_leases_show_death() has met. Another is for its other cluster. */
 void kc_leases_forget(const struct kc_leases *leases);
 
 #endif

@@ -29,14 +29,25 @@ static bool is_parent(const struct kc_other_lease *other)
 	return other->is_alive && other->is_on_cluster && parents && strstr(parents, number);
 }
 
-/* A parent waits for its child. So the child waits neither for it, nor for a run that waits for it. */
+/* Whether the lease waits for the parent, directly or behind another one. */
+static bool is_behind(const struct kc_other_lease *other, const struct kc_other_lease *parent,
+		      const struct kc_leases *all)
+{
+	for (const struct kc_other_lease *barrier = all->v; barrier < all->v + all->n; barrier++)
+		if (barrier->is_alive && barrier->is_on_cluster && barrier->terms.is_exclusive &&
+		    (barrier == parent || is_younger(barrier, parent->first, parent->terms)) &&
+		    (barrier == other || is_younger(other, barrier->first, barrier->terms)))
+			return true;
+	return false;
+}
+
+/* A parent waits for its child. So the child waits neither for it, nor for a run that is behind it. */
 static bool is_rival(const struct kc_other_lease *other, const struct kc_lease *lease, const struct kc_leases *all)
 {
 	if (!other->is_alive || !other->is_on_cluster || !conflict(other->terms, lease->terms))
 		return false;
 	for (const struct kc_other_lease *parent = all->v; parent < all->v + all->n; parent++)
-		if (is_parent(parent) && (parent == other || (conflict(parent->terms, other->terms) &&
-							      is_younger(other, parent->first, parent->terms))))
+		if (is_parent(parent) && (parent == other || is_behind(other, parent, all)))
 			return false;
 	return true;
 }

@@ -87,7 +87,8 @@ static int take(void **state)
 	(void)state;
 	topics = json_array();
 	is_denied = is_down = false;
-	notices = stop = 0;
+	notices = 0;
+	stop = 0;
 	unsetenv(KC_LEASE_VARIABLE);
 	kc_lease_take(&lease, "test", "nowhere.invalid:1");
 	kc_lease_locate(&lease, "id", json_array(), (struct kc_lease_topics){.ops = &ops, .prefix = "kassay-"});
@@ -191,6 +192,7 @@ static void a_child_waits_neither_for_its_parent_nor_behind_it(void **state)
 	(void)state;
 	add_other(OTHER, false, 20, KC_LEASE_MINUTES);
 	add_other(THIRD, true, 10, KC_LEASE_MINUTES);
+	add_other(THIRD + 1, false, 5, KC_LEASE_MINUTES);
 	kc_lease_declare(&lease, true, true);
 	assert_int_equal(await(0, NULL), KT_ETIMEOUT);
 	setenv(KC_LEASE_VARIABLE, "123456 ", 1);

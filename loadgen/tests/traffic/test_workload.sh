@@ -140,7 +140,9 @@ holds "$result" "($findings) == {lost: 2}"
 says 'kassay-loadgen-[0-9a-f]+-1-0: lost offsets 3 to 4'
 says 'producers of the workload use acks=1'
 check 'their topics stay' control_holds status 'any(.topics[].name; startswith("kassay-loadgen"))'
-says 'topics and groups "kassay-loadgen-[0-9a-f]+-\*" were not deleted'
+says 'topics and groups "kassay-loadgen-[0-9a-f]+-\*" were not deleted; `conformance cleanup` removes'
+expect 0 'and so it does' "$build/conformance" cleanup -b "$bootstrap"
+leaves_nothing
 expect 1 'duplicated records' relayed duplicate
 holds "$result" "$findings | keys == [\"duplicated\"]"
 expect 1 'changed records' relayed late-value

@@ -80,6 +80,11 @@ expect 0 "a page for that fragment" "$c" report "$out/result.json" --out "$out"
 expect 4 'a run that tests nothing' run --only records.crc.mismatch@v9 --skip 'records.*' --out "$out"
 expect 2 'and then a mistyped one' run --only typo --out "$out"
 is_kept 'do not replace it'
+cp "$out/previous/result.json" "$out"
+echo >>"$out/result.json"
+sum=$(cksum <"$out/result.json")
+expect 2 'a whole result that was copied beside the kept one' run --only typo --out "$out"
+equal 'takes its place' "$(files previous) $(cksum <"$out/previous/result.json")" "./result.json $sum"
 expect 0 'a passing run' run "${all[@]}" --only 'sanity.*'
 check 'is whole' [ ! -e "$out/previous" ]
 equal 'keeps no failure' "$(files)" './junit.xml ./report.html ./result.json ./result.tap'

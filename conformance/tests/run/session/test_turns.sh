@@ -80,6 +80,18 @@ equal 'no topic stays' "$(names)" ''
 is_cleaned mine-loadgen cost --workload "$dir/w.json" --validator NonEmptyValue --topic mine
 equal "but the user's does" "$(names)" mine
 
+first=$bootstrap first_control=$control
+start --port 0 --set group.initial.rebalance.delay.ms=0 || exit 1
+rules '{"match": {"api": "Produce", "clientId": "*producer*"}, "action": {"hold": true}}'
+behind load "$build/loadgen" cost --a "$first" --b "$bootstrap" --workload "$dir/w.json"
+await 'a measurement of two clusters writes' has_hits 1 1
+{ kill -KILL "$last" && wait "$last"; } 2>/dev/null
+for bootstrap in "$bootstrap" "$first"; do
+	expect 0 'each of them is cleaned up' "$c" cleanup -b "$bootstrap"
+	says '^topic +cost-loadgen-'
+done
+control=$first_control
+
 jq -n --arg c "$c" --arg b "$bootstrap" --arg case "$dir/101.json" '{
 	phases: [{name: "p", workload: "w.json", rate: {from: 9, to: 11}, duration: 0.3}],
 	steps: [{at: 0, exec: {argv: [$c, "replay", "-b", $b, $case]}}]}' >"$dir/parent.json"
