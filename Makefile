@@ -213,7 +213,14 @@ LONGEST   := $(foreach name,stages compatibility python validations tasks grades
 ALL_TESTS := $(LONGEST) $(filter-out $(LONGEST),$(SH_TESTS)) $(TESTS)
 # ONLY_TESTS and SKIP_TESTS have names and patterns, such as test_gates.sh or lib/%.
 tests_named = $(filter $(1) $(addprefix $(OBJ)/,$(1)) $(addprefix %/,$(1)),$(ALL_TESTS))
-SELECTED  := $(filter-out $(call tests_named,$(SKIP_TESTS)),$(call tests_named,$(or $(ONLY_TESTS),%)))
+# With SINCE=COMMIT, the files that differ from it. Without, or if git does not know it, a pattern for all.
+CHANGED   := $(if $(SINCE),$(shell git diff --name-only --no-renames $(SINCE) -- 2>/dev/null && \
+	git ls-files --others --exclude-standard || echo %),%)
+# A change to one of these programs needs its own tests, and the shared ones in fixtures. Every test needs the rest.
+LEAVES    := loadgen conformance
+AFFECTED  := $(if $(filter-out $(LEAVES:=/%) docs/% %.md,$(CHANGED)),%, \
+	fixtures/% $(foreach leaf,$(LEAVES),$(if $(filter $(leaf)/%,$(CHANGED)),$(leaf)/%)))
+SELECTED  := $(filter-out $(call tests_named,$(SKIP_TESTS)),$(call tests_named,$(or $(ONLY_TESTS),$(AFFECTED))))
 SKIPPED   := $(filter-out $(SELECTED),$(ALL_TESTS))
 run_tests  = BUILD=$(BUILD) LINK='$(CC) $(KLDFLAGS)' fixtures/scripts/run_tests.py --history $(BUILD)/test-history.json \
 	$(if $(TEST_JOBS),--jobs $(TEST_JOBS)) $(if $(TEST_STALL),--stall $(TEST_STALL))

@@ -2,15 +2,14 @@
 
 linted = $(shell find lib $(PROGRAMS) fixtures docs -name '$(1)' | \
 	grep -vxFf fixtures/scripts/lint/exempt.txt | sort)
-# The files for clang-tidy. With SINCE=COMMIT, only those that differ from it, or all if git does not know it.
-changed = $(shell git diff --name-only $(SINCE) -- 2>/dev/null || echo %)
-FILES ?= $(filter $(if $(SINCE),$(changed),%),$(call linted,*.c))
+# The files for clang-tidy.
+FILES ?= $(filter $(CHANGED),$(call linted,*.c))
 
 .PHONY: lint format tidy lint-python
 assessors = $(patsubst %,$(OBJ)/conformance/report/%.o,blame impact stand_in validation causes grades)
 
 lint: $(patsubst %.c,$(OBJ)/%.o,$(wildcard conformance/run/runner/*.c) conformance/base/difference.c) $(assessors)
-	@fixtures/scripts/lint.sh
+	@fixtures/scripts/lint.sh '$(subst %,*,$(filter %.sh .ci/run \%,$(CHANGED)))'
 	@fixtures/scripts/lint/runner.sh $(filter-out $(assessors),$^)
 	@! nm --print-file-name --undefined-only $(assessors) | grep -E ' (json_.*|cf_(text|flag|integer|at|collect))$$' || \
 		{ echo 'lint: these files must read struct cf_result, and no JSON'; exit 1; }

@@ -200,9 +200,9 @@ static const struct kt_cli cli = {
 	.common = "change bootstrap-server observer validator margin profile workload out",
 	.exits = {"no leak was seen, and the overhead is within --margin, if given, with 95 % confidence",
 		  "the overhead exceeds --margin, or the change leaks memory, threads or file descriptors",
-		  "invalid usage or scenario, a launcher that cannot be run, an observer or validator that cannot be "
-		  "installed, a topic or cluster that is in use, a broker that cannot be measured, or --change did not "
-		  "take effect",
+		  "invalid usage or scenario, a launcher that cannot be run or exits with 2, an observer or validator "
+		  "that cannot be installed or restored, a topic or cluster that is in use, a broker that cannot be "
+		  "measured, or --change did not take effect",
 		  "a broker cannot be started or reached, does not respond, or rejects requests",
 		  "inconclusive: the measurement was too noisy or was interrupted, a leak cannot be ruled "
 		  "out, the observer or validator failed, --change is not confirmed, or --a and --b may be JVMs"},
