@@ -58,7 +58,8 @@ int cf_turn_reach(struct cf_setup *setup, const char *bootstrap, const char *pro
 	if (status == 0)
 		cf_lease_locate(&setup->lease, &setup->target);
 	/* The runs of other machines show only in the probe's topics. */
-	for (has_waited = true; !status && has_waited && kc_turn_was_taken(&setup->lease, setup->target.topics);) {
+	has_waited = true;
+	while (!status && has_waited && kc_turn_check_free(&setup->lease, setup->target.topics, &(struct kt_err){0})) {
 		status = await(setup, &has_waited);
 		status = status ? status : probe_again(setup);
 	}

@@ -1,6 +1,6 @@
 /* A config that no hook reads was meant for one if its name has a hook's prefix or is a slip away from a hook's config,
- * or if its value is a hook's class. A properties file may be that of a broker with other plugins, so the
- * prefix alone is only a warning there. */
+ * or if its value is a hook's class. A properties file may be that of a broker with other plugins, so only
+ * a slip is an error there. */
 #include "fakebroker/cli/hook_names.h"
 
 #include <limits.h>
@@ -137,6 +137,8 @@ static const char *find_near(struct survey *survey, const char *name)
 	const char *known;
 	json_t *unused;
 
+	while ((unsigned char)*name > SCHAR_MAX) /* such as a byte order mark */
+		name++;
 	kt_near_init(&near, name);
 	json_object_foreach (survey->names, known, unused)
 		kt_near_offer_config(&near, known);

@@ -210,7 +210,7 @@ static void check_tls(const struct channel *channel)
 		doubt_name(channel, "ssl.protocol", "TLSv1.3, TLSv1.2, TLSv1.1, TLSv1, TLS, SSL");
 	}
 	leave_open(channel, prefixed(channel, kw_str(""), "ssl.*"),
-		   "its keys, certificates, passwords and ciphers were not tried", false);
+		   "its keys, certificates, passwords, protocols and ciphers were not tried", false);
 }
 
 /* ---- SASL ---- */

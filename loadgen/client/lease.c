@@ -1,7 +1,7 @@
 #include "loadgen/client/lease.h"
 
+#include "lib/client/lease/turn.h"
 #include "lib/text/address.h"
-#include "lib/wire/errors.h"
 #include "loadgen/client/admin.h"
 #include "loadgen/client/cluster.h"
 #include "loadgen/client/dial.h"
@@ -55,20 +55,24 @@ static int delete_topic(void *lease, const char *topic, struct kt_err *err)
 	return err->code;
 }
 
-/* A load looks only for its own lease. */
-static json_t *list_topics(void *arg)
+static json_t *list_topics(void *lease)
 {
-	const struct lg_lease *lease = arg;
-	struct kw_arena arena;
+	struct kw_MetadataRequest all = {.topics.n = -1};
+	struct kc_request request = {.api = KW_API_Metadata, .min_version = 1, .max_version = -1, .body = &all};
+	const struct kw_MetadataResponse *metadata = NULL;
+	struct kt_err err = {0};
+	struct call call;
 
-	kw_arena_init(&arena, 0);
-	const struct kw_MetadataResponse *metadata =
-		lg_look_up(lease->spec.bootstrap, lease->spec.login, lease->lease.topic, kc_now_ms() + CALL_MS, &arena,
-			   &(struct kt_err){0});
-	bool is_listed = metadata && metadata->topics.n == 1 && metadata->topics.v->errorCode == KW_ERR_NONE;
+	if (begin_call(&call, lease, &err) == 0)
+		metadata = kc_cluster_call(call.cluster, &request, kc_now_ms() + CALL_MS, &call.arena, &err);
+	json_t *names = metadata ? json_array() : NULL;
 
-	kw_arena_fini(&arena);
-	return is_listed ? json_pack("[s]", lease->lease.topic) : NULL;
+	for (int32_t i = 0; metadata && i < metadata->topics.n; i++)
+		if (metadata->topics.v[i].name.n > 0)
+			json_array_append_new(names, json_stringn(metadata->topics.v[i].name.s,
+								  (size_t)metadata->topics.v[i].name.n));
+	end_call(&call);
+	return names;
 }
 
 static void locate(struct lg_lease *lease, const struct kc_cluster *cluster)
@@ -88,7 +92,7 @@ static void locate(struct lg_lease *lease, const struct kc_cluster *cluster)
 			(struct kc_lease_topics){.ops = &ops, .arg = lease, .prefix = lease->prefix, .lag_ms = LAG_MS});
 }
 
-void lg_lease_take(struct lg_lease *lease, struct lg_lease_spec spec)
+int lg_lease_take(struct lg_lease *lease, struct lg_lease_spec spec, struct kt_err *err)
 {
 	struct call call;
 
@@ -101,7 +105,12 @@ void lg_lease_take(struct lg_lease *lease, struct lg_lease_spec spec)
 		locate(lease, call.cluster);
 	end_call(&call);
 	kc_lease_declare(&lease->lease, spec.is_exclusive, is_located && spec.base);
+	json_t *topics = is_located ? kc_lease_list_until(&lease->lease, *lease->lease.topic != '\0') : NULL;
+
+	kc_turn_check_free(&lease->lease, topics, err);
+	json_decref(topics);
 	kc_lease_keep(&lease->lease);
+	return err->code;
 }
 
 void lg_lease_release(struct lg_lease *lease)

@@ -26,8 +26,9 @@ struct lg_lease {
 	bool has_leftovers; /* the command has kept topics or groups, or could not delete them */
 };
 
-/* Call it before the first write. The lease must not move. A cluster that rejects its topic is no failure. */
-void lg_lease_take(struct lg_lease *lease, struct lg_lease_spec spec);
+/* Call it before the first write. The lease must not move. A cluster that rejects its topic is no failure. KT_EUSAGE if
+ * another command is changing the cluster; the lease is taken all the same. */
+int lg_lease_take(struct lg_lease *lease, struct lg_lease_spec spec, struct kt_err *err);
 void lg_lease_release(struct lg_lease *lease);
 
 #endif

@@ -420,20 +420,18 @@ static int open_b(struct lg_ruler *ruler, struct kt_err *err)
 		       target->a, target->b);
 }
 
-/* The brokers of --change are the measurement's own. */
-static void take_lease(struct lg_ruler *ruler, int which, const char *bootstrap)
+/* Beside a run that changes the cluster, the figures would be wrong, and its change would be saved as the original. The
+ * brokers of --change are the measurement's own. */
+static int take_lease(struct lg_ruler *ruler, int which, const char *bootstrap, struct kt_err *err)
 {
 	const struct lg_cost_spec *spec = ruler->spec;
 	const struct lg_cost_target *target = ruler->target;
 	bool has_own_topics = spec->workload.name || (!target->b && target->what == LG_SWITCH_VALIDATOR);
+	struct lg_lease_spec lease = {.program = "loadgen cost", .bootstrap = bootstrap, .login = spec->requests.login,
+				      .is_exclusive = !target->b && target->what == LG_SWITCH_OBSERVER,
+				      .base = has_own_topics ? spec->requests.topic : NULL};
 
-	if (target->start.number == 0)
-		lg_lease_take(&ruler->leases[which],
-			      (struct lg_lease_spec){.program = "loadgen cost",
-						     .bootstrap = bootstrap,
-						     .login = spec->requests.login,
-						     .is_exclusive = !target->b && target->what == LG_SWITCH_OBSERVER,
-						     .base = has_own_topics ? spec->requests.topic : NULL});
+	return target->start.number > 0 ? 0 : lg_lease_take(&ruler->leases[which], lease, err);
 }
 
 static int open_two(struct lg_ruler *ruler, struct kt_err *err)
@@ -444,9 +442,8 @@ static int open_two(struct lg_ruler *ruler, struct kt_err *err)
 	ruler->sides[LG_B].blocks = &ruler->blocks[1];
 	ruler->sides[LG_B].brokers = &ruler->brokers[1];
 	ruler->has_cpu = target->pid_a > 0 && target->pid_b > 0;
-	take_lease(ruler, LG_A, target->a);
-	take_lease(ruler, LG_B, target->b);
-	if (lg_blocks_open(&ruler->blocks[0], requests, target->a, NULL, err) || lg_blocks_send(ruler->blocks, err))
+	if (take_lease(ruler, LG_A, target->a, err) || take_lease(ruler, LG_B, target->b, err) ||
+	    lg_blocks_open(&ruler->blocks[0], requests, target->a, NULL, err) || lg_blocks_send(ruler->blocks, err))
 		return err->code;
 	if (open_b(ruler, err) || open_side(ruler, LG_A, err))
 		return err->code;
@@ -480,10 +477,8 @@ static int open_one(struct lg_ruler *ruler, struct kt_err *err)
 
 	ruler->switcher = (struct lg_switcher){.target = ruler->target, .brokers = ruler->brokers,
 					       .blocks = ruler->blocks, .command_config = spec->command_config};
-	if (open_cluster(ruler, err))
-		return err->code;
-	take_lease(ruler, LG_A, spec->bootstrap);
-	if (lg_blocks_open(ruler->blocks, &spec->requests, spec->bootstrap, NULL, err) ||
+	if (open_cluster(ruler, err) || take_lease(ruler, LG_A, spec->bootstrap, err) ||
+	    lg_blocks_open(ruler->blocks, &spec->requests, spec->bootstrap, NULL, err) ||
 	    lg_switcher_save(&ruler->switcher, &spec->b, err))
 		return err->code;
 	lg_print_restore_commands(&ruler->switcher, stderr);

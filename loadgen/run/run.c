@@ -338,6 +338,7 @@ static void take_lease(struct lg_run *run)
 {
 	const struct lg_plan *plan = run->plan;
 	struct lg_lease_spec spec = {.program = "loadgen", .bootstrap = lg_plan_brokers(plan), .login = &plan->login};
+	struct kt_err warning = {0};
 	bool has_groups = false;
 
 	for (int i = 0; run->steps && i < plan->nsteps; i++)
@@ -350,8 +351,9 @@ static void take_lease(struct lg_run *run)
 		spec.replication_factor = phase->workload->replication_factor;
 		spec.configs = phase->topic_configs;
 	}
-	if (spec.base || has_groups || spec.is_exclusive)
-		lg_lease_take(&run->lease, spec);
+	if ((spec.base || has_groups || spec.is_exclusive) && lg_lease_take(&run->lease, spec, &warning) &&
+	    plan->worker.index == 0)
+		lg_printf(stderr, "loadgen: warning: %s\n", warning.text);
 }
 
 int lg_run(struct lg_run *run, struct lg_plan *plan, const struct lg_run_opts *opts, struct kt_err *err)

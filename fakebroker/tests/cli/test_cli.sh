@@ -195,7 +195,9 @@ printf '{"topics": [{"name": "t",\n"config": {"record.validator.JsonSyntx.part":
 unserved 'hook.json:2: .*no validator reads' "$dir/hook.json"
 echo observer.class.names=x >"$dir/hook.properties"
 unserved 'hook.properties:1: no observer reads' --properties "$dir/hook.properties"
-echo observer.foo=1 >"$dir/hook.properties"
+printf '\xef\xbb\xbfobserver.class.name=SloObserver\n' >"$dir/hook.properties"
+unserved 'did you mean observer.class.name' --properties "$dir/hook.properties"
+printf '%s\n' observer.foo=1 my.policy=AllowAll >"$dir/hook.properties"
 start --port 0 --properties "$dir/hook.properties" --set observer.SlowRequests.ms=soon \
 	--set "observer.class.name=$plugins/slow_requests.so#SlowRequests"
 check 'a properties file may have an unknown name' grep -q 'WARN .*hook.properties:1: no observer reads' "$err"

@@ -7,6 +7,8 @@
 #include "lib/client/client.h"
 #include "lib/client/lease/leases.h"
 
+#define CHANGES_CLUSTER "which changes the whole cluster"
+
 /* While a file holds the run up, no request is sent that the other run could notice. */
 enum { FILE_PAUSE_MS = 50, TOPIC_PAUSE_MS = 500 };
 
@@ -52,15 +54,15 @@ static bool is_rival(const struct kc_other_lease *other, const struct kc_lease *
 	return true;
 }
 
-bool kc_turn_was_taken(const struct kc_lease *lease, json_t *topics)
+int kc_turn_check_free(const struct kc_lease *lease, json_t *topics, struct kt_err *err)
 {
 	struct kc_leases all = kc_leases_find(lease->cluster, topics);
-	bool was_taken = false;
 
 	for (size_t i = 0; i < all.n; i++)
-		was_taken |= is_rival(&all.v[i], lease, &all);
+		if (all.v[i].terms.is_exclusive && is_rival(&all.v[i], lease, &all))
+			kt_fail(err, KT_EUSAGE, "the cluster is in use by %s, " CHANGES_CLUSTER, all.v[i].holder);
 	kc_leases_fini(&all);
-	return was_taken;
+	return err->code;
 }
 
 /* Returns the youngest rival that is younger than the lease, or else older; NULL if there is none. */
@@ -101,8 +103,7 @@ static void list_topics(struct waiter *waiter)
 
 static int pause_for(struct waiter *waiter, const struct kc_other_lease *rival, struct kt_err *err)
 {
-	const char *why = rival->terms.is_exclusive ? "which changes the whole cluster"
-						    : "because this run changes the whole cluster";
+	const char *why = rival->terms.is_exclusive ? CHANGES_CLUSTER : "because this run changes the whole cluster";
 	struct kc_turn *turn = waiter->turn;
 	struct kt_err notice = {0};
 

@@ -26,7 +26,7 @@ struct kc_turn {
 
 /* Returns once no older lease conflicts. KT_ETIMEOUT at the limit, or if `stop` is set during a wait. */
 int kc_turn_await(struct kc_lease *lease, struct kc_turn *turn, struct kt_err *err);
-/* Whether a lease that is among these topics has conflicted with this one, even if it has ended since. */
-bool kc_turn_was_taken(const struct kc_lease *lease, json_t *topics);
+/* KT_EUSAGE if another command has an exclusive lease, or had one when these topics were listed. */
+int kc_turn_check_free(const struct kc_lease *lease, json_t *topics, struct kt_err *err);
 
 #endif

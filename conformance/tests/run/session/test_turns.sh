@@ -47,6 +47,8 @@ says 'stopped while waiting for|time limit'
 release 2
 check 'the oldest run passes' wait "$shared"
 await 'the next one has its turn' has_hits 1 1
+expect 2 'a measurement does not start meanwhile' "$build/loadgen" cost -b "$bootstrap" --observer TrafficObserver
+says 'the cluster is in use by .*, which changes the whole cluster'
 release 1
 check 'and passes' wait "$first"
 check 'like the one on another machine' wait "$second"
