@@ -3,7 +3,7 @@
 #define KASSAY_LOADGEN_BLOCKS_H
 
 #include "lib/client/cluster.h"
-#include "loadgen/traffic/feed.h"
+#include "loadgen/client/feed.h"
 #include "loadgen/workload/plan.h"
 
 #define LG_BLOCKS_CLIENT_ID "kassay-loadgen"

@@ -11,7 +11,7 @@
 #include "loadgen/cost/progress.h"
 #include "loadgen/cost/quads.h"
 #include "loadgen/cost/blocks.h"
-#include "loadgen/traffic/sender.h"
+#include "loadgen/client/sender.h"
 
 enum lg_switch { LG_SWITCH_NONE, LG_SWITCH_OBSERVER, LG_SWITCH_VALIDATOR };
 

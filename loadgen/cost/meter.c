@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "loadgen/client/control.h"
-#include "loadgen/traffic/sender.h"
+#include "loadgen/client/sender.h"
 #include "loadgen/workload/clock.h"
 
 static int ask(struct lg_brokers *brokers, struct lg_broker *broker, struct kt_err *err)

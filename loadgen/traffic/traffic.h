@@ -8,8 +8,8 @@
 #include "lib/client/lease/run_name.h"
 #include "loadgen/measure/load.h"
 #include "loadgen/traffic/health.h"
-#include "loadgen/traffic/roles.h"
-#include "loadgen/traffic/sender.h"
+#include "loadgen/client/roles.h"
+#include "loadgen/client/sender.h"
 
 struct lg_traffic_spec {
 	const struct lg_workload *workload;

@@ -6,7 +6,7 @@
 #define KASSAY_LOADGEN_SENDER_H
 
 #include "lib/hist/hist.h"
-#include "loadgen/traffic/feed.h"
+#include "loadgen/client/feed.h"
 
 /* The variants of a measurement, and the roles of a round's windows: the control is A again. */
 enum { LG_A, LG_B, LG_CONTROL, LG_ROLES };

@@ -3,7 +3,7 @@
 #define KASSAY_LOADGEN_PEER_H
 
 #include "lib/client/login.h"
-#include "loadgen/traffic/feed.h"
+#include "loadgen/client/feed.h"
 
 /* One connection. The events of epoll point to it. */
 struct lg_link {

@@ -1,4 +1,4 @@
-#include "loadgen/traffic/roles.h"
+#include "loadgen/client/roles.h"
 
 #include <stdlib.h>
 #include <sys/param.h>

@@ -1,4 +1,4 @@
-#include "loadgen/traffic/sender.h"
+#include "loadgen/client/sender.h"
 
 #include <errno.h>
 #include <math.h>
@@ -11,7 +11,7 @@
 
 #include "lib/text/array.h"
 #include "loadgen/client/dialer.h"
-#include "loadgen/traffic/peer.h"
+#include "loadgen/client/peer.h"
 #include "loadgen/workload/clock.h"
 
 enum { DEFAULT_IN_FLIGHT = 16, EVENTS = 256, WRITE_BYTES = 256 << 10, SPARE_DESCRIPTORS = 600 };

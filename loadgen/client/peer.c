@@ -1,4 +1,4 @@
-#include "loadgen/traffic/peer.h"
+#include "loadgen/client/peer.h"
 
 #include <errno.h>
 #include <stdlib.h>
