@@ -8,9 +8,15 @@
 #include "loadgen/workload/workload.h"
 
 /* Routes that are no broker ids. */
-enum { LG_NO_ROUTE = -1, LG_ANY_BROKER = -2 };
+enum {
+	LG_NO_ROUTE = -1, /* not yet; a request in flight may still be at the right broker */
+	LG_ANY_BROKER = -2,
+	LG_VACANT = -3, /* no broker has the role */
+};
 /* How long a request waits for a connection, and a connection for a response. */
 enum { LG_REQUEST_TIMEOUT_MS = 30000 };
+/* Replaces that timeout for a silent broker that has lost a request's role. */
+enum { LG_DEPOSED_TIMEOUT_MS = 4000 };
 enum { LG_CLIENT_ID_SIZE = 64 };
 
 /* A batch of a Produce request. */
@@ -26,6 +32,7 @@ struct lg_exchange {
 	int64_t intended, sent; /* ns of lg_now(); sent is 0 while it waits */
 	bool was_held;		/* it had to wait */
 	bool was_blocked;	/* for a route or for a broker that was down, and not only behind other requests */
+	bool is_blocked;	/* the same, when it has timed out without being sent */
 	int32_t node, correlation;
 
 	/* set by the feed */
@@ -33,12 +40,24 @@ struct lg_exchange {
 	int version;
 	bool has_failed;      /* its response has an error */
 	bool ends_connection; /* the connection is replaced after the response */
+	int32_t wait_ms;      /* for which the broker may hold the request, which is no silence */
+	int32_t throttle_ms;  /* of the response; the connection's timeout starts after it */
+	int32_t slot;	      /* the partition whose leader gets it */
+	void *context;
+	/* a workload's */
 	struct lg_source *source;
 	struct lg_client *client;
-	int32_t slot; /* the partition whose leader gets it */
 	int32_t nbatches;
 	struct lg_sent_batch *batches; /* the sender keeps this memory for later exchanges */
 	size_t batch_capacity;
+};
+
+/* When to close a silent connection, and give up its requests. A slow broker looks like a hung one, so this depends on
+ * whether the requests can be repeated, or may have an unknown outcome. */
+struct lg_patience {
+	int timeout_ms;
+	int deposed_ms;	    /* if one of the requests now belongs to another broker */
+	bool drops_ignored; /* at once, if probes show that the broker is back but ignores its old connections */
 };
 
 struct lg_feed;
@@ -46,7 +65,7 @@ struct lg_feed;
 struct lg_feed_ops {
 	/* Decides what the next request is. Each role has its own position in the feed's sequence. */
 	void (*choose)(struct lg_feed *feed, int role, struct lg_exchange *exchange);
-	/* A broker id, LG_ANY_BROKER or LG_NO_ROUTE. It is asked again when `epoch` has changed. */
+	/* A broker id, or one of the routes above. It is asked again when `epoch` has changed. */
 	int32_t (*route)(struct lg_feed *feed, const struct lg_exchange *exchange);
 	/* Appends the frame. `newest` has the broker's newest version of each of the LG_APIS. */
 	int (*put)(struct lg_feed *feed, struct lg_exchange *exchange, const int16_t *newest, struct kw_buf *out,
@@ -56,11 +75,20 @@ struct lg_feed_ops {
 		    struct kt_err *err);
 
 	/* The others may be NULL. */
+	/* This request and those that follow it by `next` share a write, which begins now. `sent` has its final value.
+	 */
+	void (*write)(struct lg_feed *feed, struct lg_exchange *first);
 	/* The request will get no response. Without a cause, it was given up on purpose. One that was never sent, and
 	 * has the cause KT_ELIMIT, only waited behind others. */
 	void (*fail)(struct lg_feed *feed, struct lg_exchange *exchange, const struct kt_err *cause);
 	/* Requests are waiting for a broker that is silent or cannot be reached. */
 	void (*suspect)(struct lg_feed *feed, int32_t node);
+	/* The request is blocked, or is in flight to a silent broker that has lost its role. This may be repeated. */
+	void (*stall)(struct lg_feed *feed, const struct lg_exchange *exchange);
+	/* A connection could not be opened, or an open one has failed. `fail` follows for each of its requests. */
+	void (*lose)(struct lg_feed *feed, bool was_open, const struct kt_err *cause);
+	/* The default is LG_REQUEST_TIMEOUT_MS and LG_DEPOSED_TIMEOUT_MS, without probes. */
+	void (*adjust_patience)(struct lg_feed *feed, struct lg_patience *patience);
 	/* Called between requests. Returns true while it has work in the background. */
 	bool (*tick)(struct lg_feed *feed, int64_t now);
 	/* Names the client of a connection that replaces another. */
@@ -75,6 +103,13 @@ struct lg_feed {
 	int nbrokers;
 	uint32_t epoch; /* changes with the brokers and routes */
 };
+
+/* Appends the frame of a request, with the exchange's API, version and correlation id. */
+int lg_exchange_encode(const struct lg_exchange *exchange, struct kw_str client_id, const void *request,
+		       struct kw_buf *out, struct kt_err *err);
+/* Resets the arena, and decodes the exchange's response into it. NULL after a failure. */
+void *lg_exchange_decode(const struct lg_exchange *exchange, struct kw_slice frame, struct kw_arena *arena,
+			 struct kt_err *err);
 
 struct lg_exchange_queue {
 	struct lg_exchange *first, *last;

@@ -3,12 +3,15 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
+#include <sys/param.h>
 
+#include "lib/client/silence.h"
 #include "loadgen/client/dial.h"
 #include "loadgen/client/dialer.h"
 #include "loadgen/workload/clock.h"
 
 #define REDIAL_PAUSE (100 * LG_MS)
+#define PROBE_PAUSE_MAX (5 * LG_SECOND)
 
 struct lg_peer *lg_peer_new(struct lg_pool *pool, const struct kc_node *node, int nlinks)
 {
@@ -24,9 +27,26 @@ struct lg_peer *lg_peer_new(struct lg_pool *pool, const struct kc_node *node, in
 	return peer;
 }
 
+static void retire(struct lg_peer *peer, struct lg_dialer **dialer)
+{
+	lg_dialer_retire(*dialer, &peer->pool->retired);
+	*dialer = NULL;
+}
+
+void lg_peer_relocate(struct lg_peer *peer, const struct kc_node *node)
+{
+	if (peer->node.port == node->port && strcmp(peer->node.host, node->host) == 0)
+		return;
+	peer->is_wanted |= peer->dialer != NULL;
+	retire(peer, &peer->dialer);
+	retire(peer, &peer->probe);
+	peer->node = *node;
+}
+
 void lg_peer_free(struct lg_peer *peer)
 {
-	lg_dialer_retire(peer->dialer, &peer->pool->retired);
+	retire(peer, &peer->dialer);
+	retire(peer, &peer->probe);
 	for (int i = 0; i < peer->nlinks; i++)
 		lg_link_close(&peer->links[i]);
 	kw_buf_fini(&peer->out);
@@ -145,15 +165,36 @@ void lg_link_close(struct lg_link *link)
 	link->peer->nopen--;
 }
 
-static int adopt(struct lg_link *link, struct kc_conn *conn, struct kt_err *err)
+void lg_link_fail(struct lg_link *link)
 {
 	struct lg_peer *peer = link->peer;
 
-	for (int api = 0; api < LG_APIS; api++)
+	lg_link_close(link);
+	if (!peer->dialer)
+		peer->dial_at = MAX(peer->dial_at, link->opened_at + REDIAL_PAUSE);
+}
+
+static int learn_versions(struct lg_peer *peer, const struct kc_conn *conn, struct kt_err *err)
+{
+	const int16_t *oldest = peer->pool->oldest;
+
+	for (int api = 0; api < LG_APIS; api++) {
 		peer->newest[api] = (int16_t)kc_version(conn, lg_api_keys[api], -1);
+		if (oldest && oldest[api] > 0 && peer->newest[api] < oldest[api])
+			kt_fail(err, KT_EVERSION,
+				"broker %d does not support %s version %d or later, which loadgen needs",
+				(int)peer->node.id, kw_api_name(lg_api_keys[api]), oldest[api]);
+	}
+	return err->code;
+}
+
+static int adopt(struct lg_link *link, struct kc_conn *conn, struct kt_err *err)
+{
 	link->conn = conn;
-	peer->nopen++;
-	if (watch(link, EPOLL_CTL_ADD, EPOLLIN, err))
+	link->opened_at = lg_now();
+	link->throttled_until = 0;
+	link->peer->nopen++;
+	if (learn_versions(link->peer, conn, err) || watch(link, EPOLL_CTL_ADD, EPOLLIN, err))
 		lg_link_close(link);
 	enlist(link);
 	return err->code;
@@ -170,23 +211,58 @@ int lg_peer_connect(struct lg_peer *peer, struct kt_err *err)
 	return err->code;
 }
 
+bool lg_peer_is_connecting(const struct lg_peer *peer)
+{
+	return peer->nopen < peer->nlinks &&
+	       (!peer->pool->dials_on_demand || peer->dialer || peer->is_wanted || peer->waiting.n > 0);
+}
+
+/* Returns whether the dialer has ended. */
+static bool poll_dialer(struct lg_peer *peer, struct lg_dialer **dialer, struct kc_conn **conn, struct kt_err *err)
+{
+	enum lg_dialed dialed = lg_dialer_poll(*dialer, 0, conn, err);
+
+	peer->is_back |= dialed == LG_DIAL_OVERTAKEN;
+	if (dialed != LG_DIAL_PENDING)
+		retire(peer, dialer);
+	return !*dialer;
+}
+
 int lg_peer_redial(struct lg_peer *peer, int64_t now, struct kt_err *err)
 {
 	struct kc_conn *conn;
 
 	if (peer->dialer) {
-		if (lg_dialer_poll(peer->dialer, 0, &conn, err) == LG_DIAL_PENDING)
+		if (!poll_dialer(peer, &peer->dialer, &conn, err))
 			return 0;
-		lg_dialer_retire(peer->dialer, &peer->pool->retired);
-		peer->dialer = NULL;
+		peer->is_wanted = false;
 		peer->is_down = !conn || adopt(peer->dialing, conn, err);
 		peer->dial_at = peer->is_down ? now + REDIAL_PAUSE : now;
 	}
-	if (peer->nopen == peer->nlinks || now < peer->dial_at)
+	if (now < peer->dial_at)
 		return err->code;
+	if (!lg_peer_is_connecting(peer)) {
+		peer->is_down = false; /* without further attempts, that is no longer known */
+		return err->code;
+	}
 	for (peer->dialing = peer->links; peer->dialing->conn;)
 		peer->dialing++;
 	peer->dial_at = now;
 	peer->dialer = lg_dialer_new(peer->node.host, peer->node.port, peer->dialing->client_id, peer->pool->login);
 	return peer->dialer ? 0 : kt_fail(err, KT_ENOMEM, "out of memory");
+}
+
+void lg_peer_probe(struct lg_peer *peer, int64_t now, int64_t silence)
+{
+	struct kc_conn *conn;
+
+	if (silence == 0) {
+		retire(peer, &peer->probe);
+	} else if (!peer->probe && now >= peer->probe_at) {
+		peer->probe = lg_dialer_new(peer->node.host, peer->node.port, LG_CLIENT_ID, peer->pool->login);
+	} else if (peer->probe && poll_dialer(peer, &peer->probe, &conn, &(struct kt_err){0})) {
+		/* A broker that serves the probe at once is only slow, and frequent probes would add to its load. */
+		peer->probe_at = now + (conn && !peer->is_back ? MIN(silence, PROBE_PAUSE_MAX) : KC_SILENCE_MS * LG_MS);
+		kc_free(conn);
+	}
 }

@@ -12,6 +12,7 @@ struct lg_link {
 	struct lg_exchange_queue in_flight;
 	struct kw_buf unsent; /* bytes for which the socket had no room */
 	int64_t heard_at;     /* of the last response, or of the request that ended an idle time */
+	int64_t opened_at, throttled_until;
 	uint32_t correlation;
 	bool is_ending; /* it is replaced once its responses have arrived */
 	bool is_listed; /* among the links that take turns */
@@ -23,7 +24,10 @@ struct lg_link {
 struct lg_pool {
 	const struct kc_login *login;
 	int epoll;
-	int depth;		   /* requests in flight on one link */
+	int depth;	       /* requests in flight on one link */
+	const int16_t *oldest; /* these two as in struct lg_sender_spec */
+	bool dials_on_demand;
+	struct lg_sender *sender;
 	struct lg_dialer *retired; /* see lg_dialer_retire() */
 };
 
@@ -33,13 +37,18 @@ struct lg_peer {
 	int16_t newest[LG_APIS];	  /* versions, as of the last connection that was opened */
 	struct lg_exchange_queue waiting; /* for room on a link */
 	struct kw_buf out;		  /* frames for the link whose turn it is */
+	struct lg_exchange *writing;	  /* the first of their requests */
 	bool is_down, is_silent;	  /* the last attempt to connect failed; its responses are overdue */
+	bool is_wanted;			  /* the next attempt to connect needs no waiting request */
+	bool is_back;			  /* it has just served a new connection, while it ignored an earlier one */
 	int64_t heard_at;		  /* of the last response on any link */
+	int64_t throttled_until;	  /* on any link */
 
 	struct lg_link *first, *last; /* the links that may have room, in turn */
-	struct lg_dialer *dialer;
+	struct lg_dialer *dialer, *probe;
 	struct lg_link *dialing;
-	int64_t dial_at; /* when the dialer started, or when the next one may */
+	int64_t dial_at;  /* when the dialer started, or when the next one may */
+	int64_t probe_at; /* when the next probe may start */
 	int nlinks, nopen;
 	struct lg_link links[];
 };
@@ -48,10 +57,22 @@ struct lg_peer {
 struct lg_peer *lg_peer_new(struct lg_pool *pool, const struct kc_node *node, int nlinks);
 /* Nothing may be waiting or in flight. */
 void lg_peer_free(struct lg_peer *peer);
+/* Updates the broker's address, and cancels the attempts to connect to another one. */
+void lg_peer_relocate(struct lg_peer *peer, const struct kc_node *node);
 /* Opens all links, and waits for that. */
 int lg_peer_connect(struct lg_peer *peer, struct kt_err *err);
 /* Opens closed links in the background, one at a time. Call it often. It reports each failed attempt. */
 int lg_peer_redial(struct lg_peer *peer, int64_t now, struct kt_err *err);
+/* Whether it is opening a link, or is going to. */
+bool lg_peer_is_connecting(const struct lg_peer *peer);
+/* Tries new connections beside a link that has been silent for this many ns. Call it often; 0 ends the probes. */
+void lg_peer_probe(struct lg_peer *peer, int64_t now, int64_t silence);
+
+/* Whether requests wait for the broker itself, and not only behind earlier ones. */
+static inline bool lg_peer_is_blocked(const struct lg_peer *peer)
+{
+	return peer->is_down || (peer->nopen == 0 && peer->is_silent);
+}
 
 /* The link whose turn it is, or NULL if none has room. Its frames go to peer->out. */
 struct lg_link *lg_peer_turn(struct lg_peer *peer);
@@ -65,5 +86,7 @@ int lg_link_write(struct lg_link *link, struct kt_err *err);
 void lg_link_update(struct lg_link *link);
 /* Its requests in flight are left to the caller. */
 void lg_link_close(struct lg_link *link);
+/* The same after a failure. A broker that closes every connection does not get a new one at once. */
+void lg_link_fail(struct lg_link *link);
 
 #endif

@@ -1,7 +1,8 @@
 /* Sends a feed's requests to the brokers that they belong to, over many connections and from one thread.
  *
  * A broker's connections take turns, and any of them carries any client's request. A request without a route, or for a
- * broker without room, waits in a queue, so that it delays no request for another broker. */
+ * broker without room, waits in a queue, so that it delays no request for another broker. Requests with the same route
+ * leave in the order in which they were offered. */
 #ifndef KASSAY_LOADGEN_SENDER_H
 #define KASSAY_LOADGEN_SENDER_H
 
@@ -13,6 +14,9 @@ enum { LG_A, LG_B, LG_CONTROL, LG_ROLES };
 enum { LG_DEFAULT_CONNECTIONS = 4 };
 /* A window that falls behind its rate stops sending at this multiple of its length. */
 enum { LG_WINDOW_OVERRUN = 2 };
+/* Requests that a load lets wait for a broker. Beyond that, later ones stay due, and their latency still counts from
+ * the schedule. Without a rate, a few are enough to keep the other brokers busy. */
+enum { LG_PACED_BACKLOG = 200000, LG_UNPACED_BACKLOG = 64 };
 
 struct lg_window {
 	double rate;		 /* requests per second; 0: as fast as the broker responds */
@@ -31,16 +35,27 @@ struct lg_window {
 	double threads_cpu;  /* the part of it that the hook's own threads used */
 };
 
+struct lg_sender;
+
+enum lg_connecting {
+	LG_CONNECT_NOW,
+	LG_CONNECT_LATER,     /* in the background, as after a fault */
+	LG_CONNECT_ON_DEMAND, /* only to brokers for which requests wait, also after a fault */
+};
+
 struct lg_sender_spec {
 	int connections; /* in all; each broker gets at least one */
 	const struct kc_login *login;
 	int in_flight; /* on each connection; 0: the default */
 	/* Failed connections and timeouts only fail their requests. Otherwise they end the sending for good. */
 	bool survives_faults;
-	bool connects_later; /* in the background, as after a fault */
+	enum lg_connecting connects;
+	const int16_t *oldest; /* version of each of the LG_APIS, without which a connection fails; may be NULL */
+	bool shares_writes;    /* among the requests that are offered together, also with a rate */
+	bool is_one_way;       /* as with acks=0: once a request is written, the feed takes an empty frame */
+	/* Another sender of this thread, or NULL. Each keeps its own connections, and polling one serves both. */
+	struct lg_sender *beside;
 };
-
-struct lg_sender;
 
 /* Connects to the feed's brokers. lg_sender_free() may be called whatever the outcome. */
 int lg_sender_new(const struct lg_sender_spec *spec, const struct lg_feed *feed, struct lg_sender **out,
@@ -55,8 +70,17 @@ int lg_sender_run(struct lg_sender *sender, struct lg_feed *feed, struct lg_wind
 void lg_sender_begin(struct lg_sender *sender, struct lg_feed *feed, struct lg_window *window, struct kt_err *err);
 /* Sends the feed's next request. Returns false if it has to wait. */
 bool lg_sender_offer(struct lg_sender *sender, int64_t intended);
-/* Reads responses, and sends waiting requests. Returns after the first of them, and at the latest at `until`. */
+/* Returns whether a request for this broker would be sent at once. Otherwise it connects, if need be. */
+bool lg_sender_reach(struct lg_sender *sender, int32_t node);
+/* Writes the requests that share a write now, and not at the next poll. */
+void lg_sender_flush(struct lg_sender *sender);
+/* Reads responses, and sends waiting requests. Returns after the first of them, after a change of the connections or
+ * routes, and at the latest at `until`. */
 void lg_sender_poll(struct lg_sender *sender, int64_t until);
+/* Gives up the requests that are waiting, or only those of them that are not blocked. */
+void lg_sender_withdraw(struct lg_sender *sender, bool keeps_blocked);
+/* After a signal, waits a moment for the responses in flight. */
+void lg_sender_linger(struct lg_sender *sender);
 /* Gives up the requests that are waiting or in flight. */
 void lg_sender_end(struct lg_sender *sender);
 

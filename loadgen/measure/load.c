@@ -11,8 +11,6 @@
 #define DRAIN_SECONDS 4.0
 /* The last step may have restarted a broker, and librdkafka waits up to 10 s before it connects again. */
 #define RECONNECT_DRAIN_SECONDS 15.0
-/* A longer throttle is not waited for, so that a wrong value cannot block the run. */
-#define THROTTLE_MAX (300 * LG_SECOND)
 
 int lg_load_init(struct lg_load *load, const struct lg_plan *plan, uint32_t number, uint64_t run,
 		 int32_t npartitions, struct kt_err *err)
@@ -226,7 +224,7 @@ void lg_load_blocked(struct lg_load *load, int64_t from, int64_t to)
 
 int64_t lg_load_throttled(struct lg_load *load, int32_t broker, int32_t ms)
 {
-	int64_t now, ns = MIN(ms * LG_MS, THROTTLE_MAX);
+	int64_t now, ns = MIN(ms, LG_THROTTLE_MAX_MS) * LG_MS;
 
 	if (ms <= 0)
 		return 0;

@@ -11,6 +11,8 @@
 #include <stdint.h>
 
 enum { LG_OUTAGES_MAX = 256, LG_THROTTLE_SLOTS = 256 };
+/* A longer throttle is not waited for, so that a wrong value cannot block the run. */
+enum { LG_THROTTLE_MAX_MS = 300000 };
 
 struct lg_outages {
 	int32_t npartitions;

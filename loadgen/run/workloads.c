@@ -41,7 +41,7 @@ static int connect_sender(const struct lg_load *load, struct lg_run_workload *wo
 	struct lg_sender_spec spec = {.login = &load->plan->login,
 				      .in_flight = load->phase->in_flight,
 				      .survives_faults = true,
-				      .connects_later = load->number > 0};
+				      .connects = load->number > 0 ? LG_CONNECT_LATER : LG_CONNECT_NOW};
 
 	all = all > 0 ? all : LG_DEFAULT_CONNECTIONS;
 	spec.connections = MAX(all / workers + (load->plan->worker.index < all % workers), feed->nbrokers);

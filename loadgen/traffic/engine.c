@@ -2,16 +2,12 @@
 
 #include "loadgen/workload/clock.h"
 
-/* Requests that wait for a broker. Beyond that, later ones stay due, and their latency still counts from the schedule.
- * Without a rate, a few are enough to keep the other brokers busy. */
-enum { PACED_BACKLOG = 200000, UNPACED_BACKLOG = 64 };
 /* Requests between two looks at the responses. */
 enum { BURST = 1024 };
 enum { CATCH_UP_MS = 2000, ABORT_MS = 30000 };
 
 #define IDLE_WAIT (50 * LG_MS)
 #define FORMING_WAIT (30 * LG_SECOND)
-#define STOP_WAIT (2 * LG_SECOND)
 
 static bool is_pending(const struct lg_sender *sender)
 {
@@ -40,7 +36,7 @@ static void follow_schedule(struct lg_load *load, struct lg_sender *sender, stru
 			    const struct kt_err *err)
 {
 	bool is_paced = lg_schedule_paced(schedule);
-	int backlog = is_paced ? PACED_BACKLOG : UNPACED_BACKLOG;
+	int backlog = is_paced ? LG_PACED_BACKLOG : LG_UNPACED_BACKLOG;
 	int64_t next = lg_schedule_next(schedule);
 
 	while (!err->code && !lg_stopped() && !lg_load_gives_up(load) && (next >= 0 || is_pending(sender))) {
@@ -71,12 +67,11 @@ static void await_groups(struct lg_traffic *traffic, struct lg_sender *sender, c
 }
 
 /* The load's own flag is about records. Other requests that are given up count in the traffic. */
-static void wind_down(struct lg_load *load, struct lg_sender *sender, const struct kt_err *err)
+static void wind_down(struct lg_load *load, struct lg_sender *sender)
 {
-	int64_t end = lg_now() + STOP_WAIT, unsettled;
+	int64_t unsettled;
 
-	while (lg_stopped() && !err->code && lg_sender_backlog(sender).in_flight > 0 && lg_now() < end)
-		lg_sender_poll(sender, end);
+	lg_sender_linger(sender);
 	unsettled = load->counters.unknown + load->counters.not_sent;
 	lg_sender_end(sender);
 	if (unsettled == load->counters.unknown + load->counters.not_sent)
@@ -101,7 +96,7 @@ int lg_traffic_run(struct lg_traffic *traffic, struct lg_sender *sender, struct 
 	load->started = lg_now();
 	follow_schedule(load, sender, &schedule, err);
 	await_groups(traffic, sender, err);
-	wind_down(load, sender, err);
+	wind_down(load, sender);
 	load->complete = !lg_load_is_abandoned(load) && !err->code;
 	lg_traffic_abort_transactions(traffic, kc_now_ms() + ABORT_MS);
 	return err->code;

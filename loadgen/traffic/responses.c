@@ -296,21 +296,15 @@ int lg_traffic_take(struct lg_feed *feed, struct lg_exchange *exchange, struct k
 		    struct kt_err *err)
 {
 	struct lg_traffic *traffic = lg_traffic_of(feed);
-	int32_t correlation, throttle;
+	const void *response = lg_exchange_decode(exchange, frame, &traffic->scratch, err);
 	int code = KW_ERR_NONE;
-	void *response;
 
-	kw_arena_reset(&traffic->scratch);
-	if (kc_decode(lg_api_keys[exchange->api], exchange->version, frame.p, frame.n, &traffic->scratch, &correlation,
-		      &response, err))
+	if (!response)
 		return err->code;
-	if (correlation != exchange->correlation)
-		return kt_fail(err, KT_ECORRUPT, "a response has correlation id %d instead of %d", (int)correlation,
-			       (int)exchange->correlation);
-	throttle = throttle_ms(exchange->api, response);
-	traffic->throttled |= throttle > 0;
+	exchange->throttle_ms = throttle_ms(exchange->api, response);
+	traffic->throttled |= exchange->throttle_ms > 0;
 	if (traffic->load)
-		lg_load_throttled(traffic->load, exchange->node, throttle);
+		lg_load_throttled(traffic->load, exchange->node, exchange->throttle_ms);
 	if (exchange->api == LG_PRODUCE)
 		take_produce(traffic, exchange, response, now, &code, err);
 	else if (exchange->api == LG_FETCH)

@@ -175,6 +175,14 @@ static void suspect(struct lg_feed *feed, int32_t node)
 		lg_roles_suspect(&traffic->roles, node);
 }
 
+/* The requests on an ignored connection get an unknown outcome, which the phase must allow. */
+static void adjust_patience(struct lg_feed *feed, struct lg_patience *patience)
+{
+	const struct lg_load *load = lg_traffic_of(feed)->load;
+
+	patience->drops_ignored = load && load->phase->allowed.retriable;
+}
+
 static bool tick(struct lg_feed *feed, int64_t now)
 {
 	struct lg_traffic *traffic = lg_traffic_of(feed);
@@ -233,13 +241,8 @@ static int put(struct lg_feed *feed, struct lg_exchange *exchange, const int16_t
 	struct lg_traffic *traffic = lg_traffic_of(feed);
 	int key = lg_api_keys[exchange->api], version = choose_version(traffic, exchange, newest[exchange->api]);
 	char id[LG_CLIENT_ID_SIZE];
-	struct kw_RequestHeader header = {.requestApiKey = (int16_t)key,
-					  .requestApiVersion = (int16_t)version,
-					  .correlationId = exchange->correlation,
-					  .clientId = client_id(traffic, exchange->client, id)};
 	lg_builder *build = exchange->source->cycle ? lg_cycle_step(exchange->source, exchange->client).build
 						    : builders[MIN(exchange->api, LG_FIRST_RARE)];
-	size_t start = out->n;
 	const void *request;
 
 	if (version < lg_oldest_versions[exchange->api])
@@ -250,18 +253,19 @@ static int put(struct lg_feed *feed, struct lg_exchange *exchange, const int16_t
 	request = build(traffic, exchange);
 	if (!request)
 		return kt_fail(err, KT_ENOMEM, "out of memory for a %s request", kw_api_name(key));
-	kw_put_u32(out, 0);
-	if (kw_encode(&kw_msg_RequestHeader, kw_request_header_version(key, version), &header, out, err) ||
-	    kw_encode(kw_request(key), version, request, out, err))
-		return err->code;
-	kw_wr32(out->p + start, (uint32_t)(out->n - start - sizeof(uint32_t)));
-	if (traffic->load) {
-		lg_meter_sent(&traffic->load->meter, exchange->intended, exchange->sent, 1);
-		traffic->load->counters.operations++;
-		traffic->load->counters.held += exchange->was_held;
-		traffic->load->last_sent = exchange->sent;
+	return lg_exchange_encode(exchange, client_id(traffic, exchange->client, id), request, out, err);
+}
+
+static void count_sent(struct lg_feed *feed, struct lg_exchange *first)
+{
+	struct lg_load *load = lg_traffic_of(feed)->load;
+
+	for (const struct lg_exchange *exchange = first; load && exchange; exchange = exchange->next) {
+		lg_meter_sent(&load->meter, exchange->intended, exchange->sent, 1);
+		load->counters.operations++;
+		load->counters.held += exchange->was_held;
+		load->last_sent = exchange->sent;
 	}
-	return 0;
 }
 
 /* One of the clients gets a new client id. */
@@ -278,8 +282,10 @@ const struct lg_feed_ops lg_traffic_ops = {.choose = choose,
 					   .route = route,
 					   .put = put,
 					   .take = lg_traffic_take,
+					   .write = count_sent,
 					   .fail = lg_traffic_fail,
 					   .suspect = suspect,
+					   .adjust_patience = adjust_patience,
 					   .tick = tick,
 					   .name_successor = name_successor,
 					   .settle = settle};
