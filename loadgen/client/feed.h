@@ -43,6 +43,7 @@ struct lg_exchange {
 	int32_t wait_ms;      /* for which the broker may hold the request, which is no silence */
 	int32_t throttle_ms;  /* of the response; the connection's timeout starts after it */
 	int32_t slot;	      /* the partition whose leader gets it */
+	int64_t offset;	      /* from which it fetches that partition */
 	void *context;
 	/* a workload's */
 	struct lg_source *source;

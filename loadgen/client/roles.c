@@ -1,7 +1,6 @@
 #include "loadgen/client/roles.h"
 
 #include <stdlib.h>
-#include <sys/param.h>
 
 #include "lib/client/retry.h"
 #include "lib/wire/errors.h"
@@ -12,6 +11,7 @@
 enum { LOOKUP_MS = 10000, METADATA_MIN = 4 };
 
 #define LOOKUP_PAUSE (50 * LG_MS)
+#define CONNECTING_LOOKUP_PAUSE (100 * LG_MS)
 
 static int compare_ids(const void *left, const void *right)
 {
@@ -37,8 +37,7 @@ static int copy_brokers(struct lg_roles *roles, struct kt_err *err)
 	return 0;
 }
 
-int lg_roles_open(struct lg_roles *roles, const char *bootstrap, const struct kc_login *login, int most_coordinators,
-		  struct kt_err *err)
+static int allocate(struct lg_roles *roles, int most_coordinators, struct kt_err *err)
 {
 	size_t slots = (size_t)roles->ntopics * (size_t)roles->npartitions;
 
@@ -50,7 +49,22 @@ int lg_roles_open(struct lg_roles *roles, const char *bootstrap, const struct kc
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	for (size_t slot = 0; slot < slots; slot++)
 		roles->leaders[slot] = -1;
-	if (kc_cluster_open(bootstrap, LG_CLIENT_ID, login, kc_now_ms() + KC_BOOTSTRAP_MS, &roles->cluster, err))
+	return 0;
+}
+
+int lg_roles_init(struct lg_roles *roles, const char *bootstrap, const struct kc_login *login, struct kt_err *err)
+{
+	roles->bootstrap = bootstrap;
+	roles->login = login;
+	roles->is_stale = true;
+	return allocate(roles, 0, err);
+}
+
+int lg_roles_open(struct lg_roles *roles, const char *bootstrap, const struct kc_login *login, int most_coordinators,
+		  struct kt_err *err)
+{
+	if (allocate(roles, most_coordinators, err) ||
+	    kc_cluster_open(bootstrap, LG_CLIENT_ID, login, kc_now_ms() + KC_BOOTSTRAP_MS, &roles->cluster, err))
 		return err->code;
 	return copy_brokers(roles, err);
 }
@@ -90,21 +104,28 @@ struct kw_MetadataRequest *lg_roles_request(const struct lg_roles *roles, struct
 	return request;
 }
 
+static void ask_for_leaders(struct lg_roles *roles, int64_t deadline, struct kt_err *err)
+{
+	struct kc_request request = {.api = KW_API_Metadata, .min_version = METADATA_MIN, .max_version = -1};
+
+	if (roles->ntopics == 1) /* which works with older versions too */
+		roles->metadata = kc_cluster_metadata(roles->cluster, roles->topics->s, deadline, &roles->arena, err);
+	else if (!(request.body = lg_roles_request(roles, &roles->arena)))
+		kt_fail(err, KT_ENOMEM, "out of memory");
+	else if ((roles->metadata = kc_cluster_call(roles->cluster, &request, deadline, &roles->arena, err)))
+		kc_cluster_set_brokers(roles->cluster, roles->metadata, err);
+}
+
 /* A failed connection ends the search for coordinators, so that the new leaders apply soon. */
 static void look_up(void *arg)
 {
 	struct lg_roles *roles = arg;
-	struct kc_request request = {.api = KW_API_Metadata,
-				     .min_version = METADATA_MIN,
-				     .max_version = -1,
-				     .body = lg_roles_request(roles, &roles->arena)};
 	int64_t deadline = kc_now_ms() + LOOKUP_MS;
 	struct kt_err *err = &roles->failure;
 
-	if (!request.body)
-		kt_fail(err, KT_ENOMEM, "out of memory");
-	else if ((roles->metadata = kc_cluster_call(roles->cluster, &request, deadline, &roles->arena, err)))
-		kc_cluster_set_brokers(roles->cluster, roles->metadata, err);
+	if (roles->bootstrap && kc_cluster_new(roles->bootstrap, LG_CLIENT_ID, roles->login, &roles->cluster, err))
+		return;
+	ask_for_leaders(roles, deadline, err);
 	for (int i = 0; i < roles->ncoordinators && (!err->code || err->code == KT_EPEER); i++) {
 		struct lg_coordinator *coordinator = &roles->coordinators[i];
 		struct kt_err why = {0};
@@ -135,12 +156,12 @@ static void prepare(struct lg_roles *roles)
 	}
 }
 
-/* The names end with their index. Returns -1 for any other. */
+/* The names of several topics end with their index. Returns -1 for any other. */
 static int32_t topic_index(const struct lg_roles *roles, struct kw_str name)
 {
 	int32_t index = 0, from = name.n;
 
-	while (from > 0 && name.s[from - 1] != '-')
+	while (roles->ntopics > 1 && from > 0 && name.s[from - 1] != '-')
 		from--;
 	for (; from < name.n && index < roles->ntopics; from++)
 		index = index * 10 + (uint8_t)(name.s[from] - '0');
@@ -155,10 +176,11 @@ static void apply_topic(struct lg_roles *roles, const struct kw_MetadataResponse
 		return;
 	roles->topic_ids[t] = topic->topicId;
 	for (int32_t i = 0; i < topic->partitions.n; i++) {
-		int32_t partition = topic->partitions.v[i].partitionIndex;
+		int32_t partition = topic->partitions.v[i].partitionIndex, leader = topic->partitions.v[i].leaderId;
 
 		if (partition >= 0 && partition < roles->npartitions)
-			roles->leaders[t * roles->npartitions + partition] = MAX(topic->partitions.v[i].leaderId, -1);
+			roles->leaders[t * roles->npartitions + partition] =
+				leader >= 0 && kc_cluster_find(roles->cluster, leader) ? leader : -1;
 	}
 }
 
@@ -189,6 +211,10 @@ static bool apply(struct lg_roles *roles)
 	if (is_complete)
 		roles->fingerprint = fingerprint;
 	roles->is_stale |= !is_complete;
+	if (roles->bootstrap) {
+		kc_cluster_free(roles->cluster);
+		roles->cluster = NULL;
+	}
 	return is_complete;
 }
 
@@ -214,7 +240,7 @@ bool lg_roles_tick(struct lg_roles *roles, int64_t now)
 {
 	if (roles->is_looking && lg_task_is_done(&roles->task, 0)) {
 		roles->is_looking = false;
-		roles->look_at = now + LOOKUP_PAUSE;
+		roles->look_at = now + (roles->bootstrap ? CONNECTING_LOOKUP_PAUSE : LOOKUP_PAUSE);
 		apply(roles);
 		return true;
 	}
@@ -226,16 +252,17 @@ bool lg_roles_tick(struct lg_roles *roles, int64_t now)
 	return false;
 }
 
-void lg_roles_forget_leader(struct lg_roles *roles, int32_t slot)
+bool lg_roles_heed(struct lg_roles *roles, int32_t *holder, int32_t node, int code)
 {
-	roles->leaders[slot] = -1;
-	roles->is_stale = true;
-}
-
-void lg_roles_forget_coordinator(struct lg_roles *roles, struct lg_coordinator *coordinator)
-{
-	coordinator->node = -1;
-	roles->is_stale = true;
+	if (code == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION || code == KW_ERR_UNKNOWN_TOPIC_ID)
+		roles->is_stale = true;
+	if (!holder || kc_error_action(code) != KC_ACTION_REFRESH)
+		return false;
+	if (*holder == node) {
+		*holder = -1;
+		roles->is_stale = true;
+	}
+	return true;
 }
 
 void lg_roles_suspect(struct lg_roles *roles, int32_t node)

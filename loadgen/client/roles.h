@@ -1,4 +1,4 @@
-/* The leaders of a workload's partitions, and the coordinators of its groups and transactional ids. After a change, a
+/* The leaders of a feed's partitions, and the coordinators of its groups and transactional ids. After a change, a
  * background thread looks them up again, and lg_roles_tick() applies its results. */
 #ifndef KASSAY_LOADGEN_ROLES_H
 #define KASSAY_LOADGEN_ROLES_H
@@ -27,21 +27,26 @@ struct lg_roles {
 	int nbrokers;
 	uint64_t fingerprint;	   /* of the roles, when all of them were last known */
 	bool is_stale, is_looking; /* a lookup is needed; one is running */
+	int64_t look_at;	   /* when the next one may start */
+	/* of the last lookup, until the next one starts */
+	const struct kw_MetadataResponse *metadata;
+	struct kt_err failure;
 
 	/* private */
+	const char *bootstrap; /* NULL if the cluster stays open between lookups */
+	const struct kc_login *login;
 	bool is_rejected; /* the lookup failed for good */
-	int64_t look_at;
 	struct lg_task task;
 	struct kc_cluster *cluster;
 	struct kw_arena arena;
-	const struct kw_MetadataResponse *metadata;
-	struct kt_err failure;
 };
 
 /* Finds the brokers. The caller has set the topics, which need not exist yet.
  * lg_roles_fini() may be called whatever the outcome. */
 int lg_roles_open(struct lg_roles *roles, const char *bootstrap, const struct kc_login *login, int most_coordinators,
 		  struct kt_err *err);
+/* The same for leaders alone, without connecting yet. Each lookup opens a connection of its own. */
+int lg_roles_init(struct lg_roles *roles, const char *bootstrap, const struct kc_login *login, struct kt_err *err);
 void lg_roles_fini(struct lg_roles *roles);
 struct lg_coordinator *lg_roles_add(struct lg_roles *roles, enum kc_role role, const char *name);
 
@@ -50,13 +55,14 @@ int lg_roles_await(struct lg_roles *roles, int64_t deadline, struct kt_err *err)
 /* Starts a lookup if one is needed. Returns true if one has ended, and its results now apply. */
 bool lg_roles_tick(struct lg_roles *roles, int64_t now);
 
-/* The broker has denied having the role, which is unknown until the next lookup. */
-void lg_roles_forget_leader(struct lg_roles *roles, int32_t slot);
-void lg_roles_forget_coordinator(struct lg_roles *roles, struct lg_coordinator *coordinator);
+/* Follows the error code in a broker's response. `holder` is an entry of `leaders`, a coordinator's node, or NULL.
+ * Returns whether the code denies that role, which is then unknown until the next lookup, unless it has moved already.
+ */
+bool lg_roles_heed(struct lg_roles *roles, int32_t *holder, int32_t node, int code);
 /* The broker's roles may have moved. */
 void lg_roles_suspect(struct lg_roles *roles, int32_t node);
 
-/* The Metadata request for the workload's topics, in the arena; NULL without memory. */
+/* The Metadata request for the topics, in the arena; NULL without memory. */
 struct kw_MetadataRequest *lg_roles_request(const struct lg_roles *roles, struct kw_arena *arena);
 
 #endif

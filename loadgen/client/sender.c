@@ -276,6 +276,13 @@ bool lg_sender_reach(struct lg_sender *sender, int32_t node)
 	return false;
 }
 
+bool lg_sender_has_queue(const struct lg_sender *sender, int32_t node)
+{
+	const struct lg_peer *peer = find_peer(sender, node);
+
+	return peer && peer->waiting.n > 0;
+}
+
 /* ---- brokers that fail or move ---- */
 
 /* Each new broker gets its part of the connections. */

@@ -72,6 +72,8 @@ void lg_sender_begin(struct lg_sender *sender, struct lg_feed *feed, struct lg_w
 bool lg_sender_offer(struct lg_sender *sender, int64_t intended);
 /* Returns whether a request for this broker would be sent at once. Otherwise it connects, if need be. */
 bool lg_sender_reach(struct lg_sender *sender, int32_t node);
+/* Whether a request for this broker would only wait behind others. */
+bool lg_sender_has_queue(const struct lg_sender *sender, int32_t node);
 /* Writes the requests that share a write now, and not at the next poll. */
 void lg_sender_flush(struct lg_sender *sender);
 /* Reads responses, and sends waiting requests. Returns after the first of them, after a change of the connections or

@@ -73,19 +73,24 @@ static int64_t review_link(struct lg_sender *sender, struct lg_link *link, const
 			   int64_t now)
 {
 	const struct lg_exchange *first = link->in_flight.first;
-	int64_t silence = first ? now - link->heard_at - first->wait_ms * LG_MS : 0, timeout;
+	int64_t silence = first ? now - link->heard_at - first->wait_ms * LG_MS : 0, unexcused;
 	struct kt_err why;
+	bool has_moved;
 
 	note_age(sender, &link->in_flight);
 	if (silence <= SILENCE)
 		return 0;
 	kt_err_init(&why);
-	timeout = (is_deposed(sender, link) ? patience->deposed_ms : patience->timeout_ms) * LG_MS;
+	has_moved = is_deposed(sender, link);
+	unexcused = MIN(silence, now - link->throttled_until);
 	if (link->peer->is_back && patience->drops_ignored)
 		kt_fail(&why, KT_ETIMEOUT, "the broker is back, but did not respond on this connection");
-	else if (MIN(silence, now - link->throttled_until) > timeout)
+	else if (unexcused > patience->timeout_ms * LG_MS)
 		kt_fail(&why, KT_ETIMEOUT, "the broker sent no response for %d s to a %s request",
-			(int)((silence + LG_SECOND / 2) / LG_SECOND), kw_api_name(lg_api_keys[first->api]));
+			(int)(silence / LG_SECOND), kw_api_name(lg_api_keys[first->api]));
+	else if (has_moved && unexcused > patience->deposed_ms * LG_MS)
+		kt_fail(&why, KT_ETIMEOUT, "the broker sent no response to a %s request, and has lost its role",
+			kw_api_name(lg_api_keys[first->api]));
 	if (why.code)
 		lg_sender_drop_link(sender, link, &why);
 	return silence;

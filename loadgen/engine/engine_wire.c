@@ -2,196 +2,146 @@
  * encoded before it is due and written to the partition's leader at its intended time, whatever is still without an
  * answer there (up to inFlight requests per connection). Nothing is ever sent twice.
  *
- * One thread. The due order of the requests is kept over all connections: when the one that is due cannot go out,
- * because its connection has no room, the later ones wait too, and all show it as schedule lag.
+ * It is a feed of the sender. A request that finds no leader or no room waits there, and shows that as schedule lag.
  */
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "lib/client/wait.h"
+#include "loadgen/client/dial.h"
+#include "loadgen/client/topic_feed.h"
 #include "loadgen/workload/clock.h"
 #include "loadgen/engine/ack.h"
 #include "loadgen/engine/parcel.h"
 #include "loadgen/workload/ring.h"
-#include "loadgen/client/routes.h"
 
-enum { API_PRODUCE = 0, VERSION_MIN = 3, VERSION_MAX = 12 };   /* from version 13 on topics are named by id */
-enum { AHEAD = 64, RECORD_ERRORS_VERSION = 8, FLEXIBLE_VERSION = 9, CORRELATION_AT = 8, WRITE_BYTES = 256 << 10 };
+enum { VERSION_MIN = 3, VERSION_MAX = 12 };   /* from version 13 on topics are named by id */
+enum { AHEAD = 64, RECORD_ERRORS_VERSION = 8, FLEXIBLE_VERSION = 9, CORRELATION_AT = 8 };
+enum { BACKLOG_RECORDS = 16 << 20 };          /* that may wait; each takes a byte of the ledger */
 
 #define AHEAD_NS (100 * LG_MS)     /* nothing is encoded earlier than this before it is due */
 #define ENCODE_NS (LG_MS / 10)     /* longest stretch of encoding without a look at the connections */
-#define ANSWER_MS 30000
-#define DEPOSED_MS 4000            /* replaces ANSWER_MS for a silent former leader at the end of a phase */
-#define STOP_WAIT (KC_HURRY_GRACE_MS * LG_MS)
 
-/* The requests on one connection that wait for an answer, oldest first. */
-struct flights {
-	struct lg_ring ring;
-	struct lg_parcel *parcels;     /* inFlight of them, NULL until the first */
-	struct kw_buf unwritten;       /* requests that are due together share one write */
-	int queued;                    /* how many they are: the newest in the ring */
-	size_t last_frame, last_batch; /* sizes of the newest one and of its batch */
-	struct lg_ack_template ack;
-	int64_t throttled_until;
+/* A parcel, from its planning until it is settled. It is the context of its exchange. */
+struct flight {
+	struct lg_parcel parcel;
+	bool is_encoded;               /* its batch has one of the buffers */
+	struct flight *next;           /* among the spare ones */
+};
+
+/* These members of a parcel, between two parcels. */
+struct buffer {
+	struct kw_buf batch;
+	int32_t reusable;
+};
+
+/* The last request that went through the encoder, up to its batch. */
+struct head {
+	struct kw_buf bytes;
+	int version;
+	size_t batch_size;
 };
 
 struct wire {
+	struct lg_topic_feed base;
 	struct lg_load *load;
 	struct lg_packer packer;
 	struct lg_schedule schedule;   /* in batches */
+	bool paced;
 	int64_t records_left, index;
 	int64_t next_at;               /* of the arrival after those in `ahead`, ns from the start; -1 = none */
 	bool planned_all;
 	struct lg_ring ahead_ring;
-	struct lg_parcel ahead[AHEAD]; /* encoded parcels that are not sent yet */
-	struct lg_routes routes;
-	struct flights flights[LG_LANES_MAX];   /* by lane */
-	struct lg_lane *writing;       /* NULL unless a write is in progress */
-	int64_t blocked;               /* when a due request last found no leader or no room */
-	int64_t read_at;               /* arrival of the responses that are being handled */
-	struct lg_span acked;          /* of those, the last ones that can be settled as one */
-	int64_t acked_offset;
-	uint32_t correlation;
+	struct flight *ahead[AHEAD];   /* planned parcels that the sender does not have yet */
+	int unsent, unsent_max;        /* those, and the ones that wait in the sender */
+	bool drops_surplus;            /* see drop_surplus() */
+	struct flight *spare;
+	struct buffer buffers[AHEAD + 1];
+	int nbuffers;                  /* that are free */
+	struct head head;
+	struct lg_ack_template ack;
+	int ack_version;
+	struct lg_span acked;          /* the last responses, which can be settled as one */
+	int64_t acked_offset, acked_at;
 	struct kw_arena arena;
-	struct kt_err fatal;
 };
 
-static struct flights *flights_of(struct wire *wire, const struct lg_lane *lane)
+static struct wire *wire_of(struct lg_feed *feed)
 {
-	return &wire->flights[lane - wire->routes.lanes];
+	return (struct wire *)feed;
 }
 
-/* NULL if nothing is in flight. */
-static struct lg_parcel *oldest(const struct flights *flights)
+static struct lg_parcel *parcel_of(const struct lg_exchange *exchange)
 {
-	return flights->ring.n > 0 ? &flights->parcels[flights->ring.first] : NULL;
-}
-
-/* The next free place, NULL if there is none. */
-static struct lg_parcel *new_flight(const struct wire *wire, struct flights *flights, struct kt_err *err)
-{
-	int place;
-
-	if (!flights->parcels) {
-		flights->ring.max = wire->load->phase->in_flight;
-		flights->parcels = calloc((size_t)flights->ring.max, sizeof *flights->parcels);
-		if (!flights->parcels)
-			kt_fail(err, KT_ENOMEM, "out of memory");
-	}
-	place = flights->parcels ? lg_ring_take(&flights->ring) : -1;
-	return place < 0 ? NULL : &flights->parcels[place];
-}
-
-static void note(struct wire *wire, const struct kt_err *err)
-{
-	char text[600];
-
-	if (err->code)
-		lg_load_event(wire->load, kt_err_line(err, text, sizeof text));
-}
-
-/* Gives up what is in flight; the connection is opened again when it is needed. */
-static void drop_lane(struct wire *wire, struct lg_lane *lane, bool expected, const char *why)
-{
-	struct flights *flights = flights_of(wire, lane);
-
-	/* what counts as acknowledged may still arrive behind what comes next */
-	if (wire->load->phase->acks == 0 && !expected)
-		wire->load->guarantee.ordered = false;
-	for (; flights->ring.n > 0; lg_ring_drop(&flights->ring))
-		lg_parcel_give_up(oldest(flights), wire->load, expected, why);
-	kw_buf_clear(&flights->unwritten);
-	flights->queued = 0;
-	flights->ack.size = 0;
-	lg_lane_close(&wire->routes, lane);
-}
-
-/* A slow broker looks like a hung one. So requests are given up before their timeout only where an unknown outcome is
- * no violation. */
-static bool may_give_up(const struct wire *wire)
-{
-	return wire->load->phase->allowed.retriable;
-}
-
-/* A broker serves a connection's requests in turn, and not during a throttle. So the time for what has waited since
- * `since` runs only from the last response on. */
-static int64_t turn_began(struct wire *wire, const struct lg_lane *lane, int64_t since)
-{
-	return lane ? MAX(since, MAX(lane->heard_at, flights_of(wire, lane)->throttled_until)) : since;
-}
-
-/* Requests stay pending on a silent broker whose partition has moved, because it may still respond. They are part of
- * an outage that the new leader's first response ends. */
-static enum lg_lane_state watch(struct wire *wire, struct lg_lane *lane, bool *has_moved)
-{
-	const struct flights *flights = flights_of(wire, lane);
-	enum lg_lane_state state = lg_lane_watch(&wire->routes, lane, oldest(flights) ? oldest(flights)->sent : 0);
-
-	*has_moved = false;
-	for (int i = 0; state != LG_LANE_RESPONSIVE && i < flights->ring.n; i++) {
-		const struct lg_parcel *parcel = &flights->parcels[lg_ring_at(&flights->ring, i)];
-
-		if (wire->routes.leaders[parcel->partition] == lane - wire->routes.lanes)
-			continue;
-		lg_outages_fail(&wire->load->outages, parcel->partition, parcel->sent);
-		*has_moved = true;
-	}
-	return state;
-}
-
-/* A broker that does not read blocks the write, and with it the whole engine. */
-static bool write_is_futile(const void *arg)
-{
-	struct wire *wire = (struct wire *)arg;
-	bool has_moved;
-
-	if (wire->writing && lg_load_gives_up(wire->load))
-		return true;
-	return wire->writing && (watch(wire, wire->writing, &has_moved) == LG_LANE_DEAD || has_moved) &&
-	       may_give_up(wire);
-}
-
-/* After a failure on a connection; lack of memory is none of its own, and ends the run. */
-static void give_up(struct wire *wire, struct lg_lane *lane, const struct kt_err *err)
-{
-	char text[600];
-
-	note(wire, err);
-	if (err->code == KT_ENOMEM)
-		wire->fatal = *err;
-	else
-		drop_lane(wire, lane, err->code == KT_ETIMEOUT && lg_load_is_abandoned(wire->load),
-			  kt_err_line(err, text, sizeof text));
+	return &((struct flight *)exchange->context)->parcel;
 }
 
 /* ---- encoding ahead ---- */
+
+static int encode_batch(struct wire *wire, struct flight *flight)
+{
+	const struct buffer *buffer = &wire->buffers[--wire->nbuffers];
+
+	flight->parcel.batch = buffer->batch;
+	flight->parcel.reusable = buffer->reusable;
+	flight->is_encoded = true;
+	kw_buf_clear(&flight->parcel.batch);
+	return lg_pack_encode(&wire->packer, &flight->parcel, &wire->base.fatal);
+}
+
+/* The parcel has been sent, or never will be. */
+static void release_batch(struct wire *wire, struct flight *flight)
+{
+	if (flight->is_encoded)
+		wire->buffers[wire->nbuffers++] = (struct buffer){flight->parcel.batch, flight->parcel.reusable};
+	flight->is_encoded = false;
+	wire->unsent--;
+}
+
+static void recycle(struct wire *wire, struct flight *flight)
+{
+	flight->next = wire->spare;
+	wire->spare = flight;
+}
 
 /* Finds out when the next arrival is due. */
 static void look_ahead(struct wire *wire, int64_t now)
 {
 	wire->next_at = wire->records_left > 0 ? lg_schedule_next(&wire->schedule) : -1;
-	if (lg_load_over(wire->load, lg_schedule_paced(&wire->schedule) ? wire->load->started + wire->next_at : now))
+	if (lg_load_over(wire->load, wire->paced ? wire->load->started + wire->next_at : now))
 		wire->next_at = -1;
 	wire->planned_all = wire->next_at < 0;
 }
 
-/* Encodes the next arrival if there is room and it is near enough. */
+static bool can_plan(const struct wire *wire)
+{
+	return !wire->planned_all && wire->ahead_ring.n < AHEAD && wire->unsent < wire->unsent_max;
+}
+
+/* Plans the next arrival if there is room and it is near enough. Parcels that wait for a slow broker can hold all
+ * buffers but one. Later parcels are then encoded into that one when they are sent. */
 static bool plan_next(struct wire *wire, int64_t now)
 {
 	const struct lg_phase *phase = wire->load->phase;
-	int32_t spread = lg_spread(&phase->shape, wire->load->npartitions), n = phase->batch;
+	int32_t spread = lg_spread(&phase->shape, wire->load->npartitions);
+	int32_t n = (int32_t)MIN(phase->batch, wire->records_left);
 	int64_t intended = wire->load->started + wire->next_at;
-	int place;
+	struct flight *flight;
 
-	if (wire->planned_all || intended - now > AHEAD_NS || (place = lg_ring_take(&wire->ahead_ring)) < 0)
+	if (!can_plan(wire) || intended - now > AHEAD_NS)
 		return false;
-	if (!lg_schedule_paced(&wire->schedule))
-		intended = now;
-	if (n > wire->records_left)
-		n = (int32_t)wire->records_left;
-	if (lg_pack(&wire->packer, (int32_t)(wire->index % spread), n,
-		    lg_illegal_pick(&phase->illegal, lg_random_unit(&wire->packer.random)), intended,
-		    &wire->ahead[place], &wire->fatal))
+	flight = wire->spare ? wire->spare : calloc(1, sizeof *flight);
+	if (!flight) {
+		kt_fail(&wire->base.fatal, KT_ENOMEM, "out of memory");
+		return false;
+	}
+	wire->spare = flight->next;
+	wire->ahead[lg_ring_take(&wire->ahead_ring)] = flight;
+	wire->unsent++;
+	flight->parcel.held = false;
+	if (lg_pack_open(&wire->packer, (int32_t)(wire->index % spread), n,
+			 lg_illegal_pick(&phase->illegal, lg_random_unit(&wire->packer.random)),
+			 wire->paced ? intended : now, &flight->parcel, &wire->base.fatal) ||
+	    (wire->nbuffers > 1 && encode_batch(wire, flight)))
 		return false;
 	wire->index++;
 	wire->records_left -= n;
@@ -199,17 +149,31 @@ static bool plan_next(struct wire *wire, int64_t now)
 	return true;
 }
 
+/* When the first planned parcel is due; INT64_MAX without one. */
+static int64_t next_due(const struct wire *wire)
+{
+	return wire->ahead_ring.n > 0 ? wire->ahead[wire->ahead_ring.first]->parcel.intended : INT64_MAX;
+}
+
+static struct flight *pop_ahead(struct wire *wire)
+{
+	struct flight *flight = wire->ahead[wire->ahead_ring.first];
+
+	lg_ring_drop(&wire->ahead_ring);
+	return flight;
+}
+
 /* Encodes arrivals for a short while, but not beyond the time at which the next request is due. */
 static void plan_some(struct wire *wire)
 {
-	int64_t now = lg_now(), until = now + ENCODE_NS, due = wire->ahead[wire->ahead_ring.first].intended;
+	int64_t now = lg_now(), until = now + ENCODE_NS, due = next_due(wire);
 
-	if (wire->ahead_ring.n > 0 && due > now && due < until)
+	if (due > now && due < until)
 		until = due;
 	/* A reading of the clock costs as much as a small record. */
-	for (size_t bytes = 0; now < until && !wire->fatal.code && plan_next(wire, now);) {
+	for (size_t bytes = 0; now < until && !wire->base.fatal.code && plan_next(wire, now);) {
 		bytes += wire->packer.area.n;
-		if (bytes >= 8192 || lg_schedule_paced(&wire->schedule)) {
+		if (bytes >= 8192 || wire->paced) {
 			now = lg_now();
 			bytes = 0;
 		}
@@ -218,184 +182,141 @@ static void plan_some(struct wire *wire)
 
 /* ---- sending ---- */
 
-static int encode_request(struct wire *wire, struct lg_lane *lane, struct lg_parcel *parcel, struct kt_err *err)
+static void choose(struct lg_feed *feed, int role, struct lg_exchange *exchange)
 {
+	(void)role;
+	exchange->context = pop_ahead(wire_of(feed));
+	exchange->slot = parcel_of(exchange)->partition;
+}
+
+/* A request ends with the partition, the batch's length, the batch and, in flexible versions, three empty lists of
+ * tagged fields. */
+static size_t tags_size(int version)
+{
+	return version >= FLEXIBLE_VERSION ? 3 : 0;
+}
+
+static int encode_request(struct wire *wire, const struct lg_exchange *exchange, struct kw_buf *out, struct kt_err *err)
+{
+	const struct lg_parcel *parcel = parcel_of(exchange);
 	struct kw_ProduceRequest_PartitionProduceData partition = {
 		.index = parcel->partition, .records = {.p = parcel->batch.p, .n = (int32_t)parcel->batch.n},
 	};
-	struct kw_ProduceRequest_TopicProduceData topic = {
-		.name = kw_str(wire->load->phase->topic), .partitionData = {&partition, 1},
-	};
+	struct kw_ProduceRequest_TopicProduceData topic = {.name = wire->base.topic, .partitionData = {&partition, 1}};
 	struct kw_ProduceRequest request = {
-		.transactionalId = KW_NULL_STR, .acks = (int16_t)wire->load->phase->acks, .timeoutMs = ANSWER_MS,
-		.topicData = {&topic, 1},
+		.transactionalId = KW_NULL_STR, .acks = (int16_t)wire->load->phase->acks,
+		.timeoutMs = LG_REQUEST_TIMEOUT_MS, .topicData = {&topic, 1},
 	};
+	struct head *head = &wire->head;
+	size_t at = out->n;
 
-	return kc_encode(lane->conn, API_PRODUCE, lane->version, &request, &flights_of(wire, lane)->unwritten, NULL,
-			 err);
+	if (lg_exchange_encode(exchange, kw_str(LG_CLIENT_ID), &request, out, err))
+		return err->code;
+	head->version = exchange->version;
+	head->batch_size = parcel->batch.n;
+	kw_buf_clear(&head->bytes);
+	kw_put(&head->bytes, out->p + at, out->n - at - tags_size(head->version) - head->batch_size);
+	return head->bytes.failed ? kt_fail(err, KT_ENOMEM, "out of memory") : 0;
 }
 
-/* Repeats the last queued request with another partition and another batch of the same size. A request ends with the
- * partition, the batch's length, the batch and, in flexible versions, three empty lists of tagged fields. */
-static bool repeat_request(struct flights *flights, int version, const struct lg_parcel *parcel)
+/* Repeats the last encoded request with another partition and another batch of the same size. */
+static bool repeat_request(const struct head *head, const struct lg_exchange *exchange, struct kw_buf *out)
 {
-	size_t tags = version >= FLEXIBLE_VERSION ? 3 : 0, length = tags ? 1 : sizeof(int32_t);
-	size_t size = flights->last_frame, head = size - tags - parcel->batch.n;
+	const struct lg_parcel *parcel = parcel_of(exchange);
+	size_t tags = tags_size(head->version), length = tags ? 1 : sizeof(int32_t);
+	size_t size = head->bytes.n + head->batch_size + tags;
 	uint8_t *frame;
 
-	if (flights->queued == 0 || flights->last_batch != parcel->batch.n ||
-	    !(frame = kw_buf_room(&flights->unwritten, size)))
+	if (head->version != exchange->version || head->batch_size != parcel->batch.n ||
+	    !(frame = kw_buf_room(out, size)))
 		return false;
 	for (size_t compact = parcel->batch.n + 1; tags && compact > 0x7f; compact >>= 7)
 		length++;
-	memcpy(frame, frame - size, head);
-	kw_wr32(frame + head - length - sizeof(int32_t), (uint32_t)parcel->partition);
-	memcpy(frame + head, parcel->batch.p, parcel->batch.n);
+	memcpy(frame, head->bytes.p, head->bytes.n);
+	kw_wr32(frame + CORRELATION_AT, (uint32_t)exchange->correlation);
+	kw_wr32(frame + head->bytes.n - length - sizeof(int32_t), (uint32_t)parcel->partition);
+	memcpy(frame + head->bytes.n, parcel->batch.p, parcel->batch.n);
 	memset(frame + size - tags, 0, tags);
-	flights->unwritten.n += size;
+	out->n += size;
 	return true;
 }
 
-/* Dates and counts the queued requests, which are about to be written. */
-static void count_sent(struct wire *wire, struct flights *flights)
+static void count_held(struct wire *wire, const struct lg_exchange *exchange)
 {
-	bool paced = lg_schedule_paced(&wire->schedule);
-	int64_t now = lg_now(), records = 0, bytes = 0;
+	if (!exchange->was_held || !wire->paced)
+		return;
+	parcel_of(exchange)->held = true;
+	wire->load->counters.held++;
+}
+
+static int put(struct lg_feed *feed, struct lg_exchange *exchange, const int16_t *newest, struct kw_buf *out,
+	       struct kt_err *err)
+{
+	struct wire *wire = wire_of(feed);
+	struct flight *flight = exchange->context;
+
+	lg_topic_feed_pick_version(&wire->base, exchange, newest);
+	flight->parcel.no_record_errors = exchange->version < RECORD_ERRORS_VERSION;
+	count_held(wire, exchange);
+	if ((flight->is_encoded || encode_batch(wire, flight) == 0) && !repeat_request(&wire->head, exchange, out))
+		encode_request(wire, exchange, out, err);
+	release_batch(wire, flight);
+	return err->code;
+}
+
+/* Dates and counts the requests of a write. */
+static void count_sent(struct lg_feed *feed, struct lg_exchange *first)
+{
+	struct wire *wire = wire_of(feed);
+	int64_t now = first->sent, requests = 0, records = 0, bytes = 0;
 	struct lg_load *load = wire->load;
 
-	for (int i = flights->ring.n - flights->queued; i < flights->ring.n; i++) {
-		struct lg_parcel *parcel = &flights->parcels[lg_ring_at(&flights->ring, i)];
+	for (const struct lg_exchange *exchange = first; exchange; exchange = exchange->next) {
+		struct lg_parcel *parcel = parcel_of(exchange);
 
 		parcel->sent = now;
-		if (paced)
+		if (wire->paced)
 			lg_meter_sent(&load->meter, parcel->intended, now, 1);
 		else
 			parcel->intended = now;
+		requests++;
 		records += parcel->n;
 		bytes += parcel->value_bytes;
 	}
-	if (!paced)
-		lg_meter_sent(&load->meter, now, now, flights->queued);
+	if (!wire->paced)
+		lg_meter_sent(&load->meter, now, now, requests);
 	load->last_sent = now;
 	load->counters.sent += records;
-	load->counters.operations += flights->queued;
+	load->counters.operations += requests;
 	load->counters.bytes += bytes;
-	flights->queued = 0;
-}
-
-static void write_lane(struct wire *wire, struct lg_lane *lane)
-{
-	static const struct lg_answer written = {.expected = true, .offset = LG_NO_OFFSET};
-	struct flights *flights = flights_of(wire, lane);
-	struct kt_err err;
-
-	kt_err_init(&err);
-	count_sent(wire, flights);
-	wire->writing = lane;
-	kc_write(lane->conn, flights->unwritten.p, flights->unwritten.n, kc_now_ms() + ANSWER_MS, &err);
-	wire->writing = NULL;
-	if (err.code)
-		give_up(wire, lane, &err);
-	kw_buf_clear(&flights->unwritten);
-	/* With acks=0 there is no answer: written is all that can be known. */
-	for (; wire->load->phase->acks == 0 && !err.code && flights->ring.n > 0; lg_ring_drop(&flights->ring))
-		lg_parcel_settle(oldest(flights), wire->load, &written, lg_now());
-}
-
-/* False: it could not be encoded, which ends the run, and nothing was sent. */
-static bool queue_parcel(struct wire *wire, struct lg_lane *lane, struct lg_parcel *flight, struct lg_parcel *parcel)
-{
-	struct flights *flights = flights_of(wire, lane);
-	size_t at = flights->unwritten.n;
-
-	if (!repeat_request(flights, lane->version, parcel) && encode_request(wire, lane, parcel, &wire->fatal)) {
-		lg_ring_untake(&flights->ring);
-		return false;
-	}
-	*flight = *parcel;
-	flight->batch = (struct kw_buf){0};
-	flight->correlation = (int32_t)(wire->correlation++ & INT32_MAX);
-	kw_wr32(flights->unwritten.p + at + CORRELATION_AT, (uint32_t)flight->correlation);
-	flight->no_record_errors = lane->version < RECORD_ERRORS_VERSION;
-	flights->last_frame = flights->unwritten.n - at;
-	flights->last_batch = parcel->batch.n;
-	flights->queued++;
-	if (flights->unwritten.n >= WRITE_BYTES || flights->ring.n == flights->ring.max)
-		write_lane(wire, lane);
-	return true;
-}
-
-/* Queues the first encoded parcel if it is due and can go out. A parcel that no broker takes within the time that an
- * answer may take has failed; one that memory lacks for is not sent, and ends the run. */
-static bool queue_due(struct wire *wire, int64_t now)
-{
-	struct lg_parcel *parcel = &wire->ahead[wire->ahead_ring.first], *flight = NULL;
-	bool paced = lg_schedule_paced(&wire->schedule), is_surplus;
-	struct lg_lane *lane;
-	struct kt_err err;
-	int64_t since;
-
-	if (wire->ahead_ring.n == 0 || now < parcel->intended)
-		return false;
-	kt_err_init(&err);
-	lane = lg_routes_lane(&wire->routes, parcel->partition, &err);
-	if (lane && lg_lane_ready(&wire->routes, lane, flights_of(wire, lane)->ring.n, &err))
-		flight = new_flight(wire, flights_of(wire, lane), &err);
-	note(wire, &err);
-	if (err.code == KT_ENOMEM) {
-		wire->fatal = err;
-		return false;
-	}
-	if (!flight)
-		wire->blocked = lg_now();
-	if (!lane)
-		lg_outages_fail(&wire->load->outages, parcel->partition, parcel->intended);
-	/* Without a rate, what is encoded ahead was never due, and need not be sent long after the end. */
-	is_surplus = !paced && lane && lg_load_over(wire->load, now - LG_SECOND);
-	since = paced ? parcel->intended : turn_began(wire, lane, parcel->intended);
-	if (!flight && !is_surplus && now - since < ANSWER_MS * LG_MS) {
-		parcel->sent = -1;      /* held back */
-		return false;
-	}
-	parcel->held = parcel->intended <= wire->blocked && paced;
-	if (parcel->held)
-		wire->load->counters.held++;
-	if (!flight)
-		lg_parcel_drop(parcel, wire->load, lane, is_surplus);
-	else if (!queue_parcel(wire, lane, flight, parcel))
-		return false;
-	kw_buf_clear(&parcel->batch);
-	lg_ring_drop(&wire->ahead_ring);
-	return true;
 }
 
 static void send_due(struct wire *wire)
 {
-	int64_t now = lg_now();
+	int64_t now = wire->ahead_ring.n > 0 ? lg_now() : 0;
 
-	while (!wire->fatal.code && !lg_stopped() && queue_due(wire, now))
-		continue;
-	for (int i = 0; i < wire->routes.nlanes && !wire->fatal.code; i++)
-		if (wire->flights[i].unwritten.n > 0)
-			write_lane(wire, &wire->routes.lanes[i]);
+	while (next_due(wire) <= now && !wire->base.fatal.code && !lg_stopped())
+		lg_sender_offer(wire->base.sender, next_due(wire));
+	lg_sender_flush(wire->base.sender);
 }
 
 /* ---- answers ---- */
 
 static void settle_acked(struct wire *wire)
 {
-	if (wire->acked.n > 0 && lg_load_ack(wire->load, &wire->acked, wire->acked_offset, wire->read_at))
-		kt_fail(&wire->fatal, KT_ENOMEM, "out of memory for tracking records");
+	if (wire->acked.n > 0 && lg_load_ack(wire->load, &wire->acked, wire->acked_offset, wire->acked_at))
+		kt_fail(&wire->base.fatal, KT_ENOMEM, "out of memory for tracking records");
 	wire->acked.n = 0;
 }
 
 /* Batches that were written together and acknowledged together share one update of ledger and meter. */
-static void add_acked(struct wire *wire, const struct lg_lane *lane, const struct lg_parcel *parcel, int64_t offset)
+static void add_acked(struct wire *wire, const struct lg_exchange *exchange, int64_t offset, int64_t now)
 {
+	const struct lg_parcel *parcel = parcel_of(exchange);
 	struct lg_span *acked = &wire->acked;
 
 	if (acked->n > 0 && parcel->partition == acked->partition && parcel->intended == acked->intended &&
-	    parcel->sent == acked->sent && parcel->first == acked->first + acked->n &&
+	    parcel->sent == acked->sent && now == wire->acked_at && parcel->first == acked->first + acked->n &&
 	    (uint64_t)offset == (uint64_t)wire->acked_offset + (uint64_t)acked->n) {
 		acked->n += parcel->n;
 		acked->requests++;
@@ -403,167 +324,233 @@ static void add_acked(struct wire *wire, const struct lg_lane *lane, const struc
 	}
 	settle_acked(wire);
 	*acked = lg_parcel_span(parcel);
-	acked->broker = lane->node;
+	acked->broker = exchange->node;
 	wire->acked_offset = offset;
+	wire->acked_at = now;
 }
 
-static int take_answer(void *arg, struct lg_lane *lane, const uint8_t *p, size_t n, struct kt_err *err)
+static void settle(struct wire *wire, const struct lg_parcel *parcel, const struct lg_answer *answer, int64_t now)
 {
-	const struct kw_ProduceResponse_PartitionProduceResponse *partition;
-	struct wire *wire = arg;
-	struct flights *flights = flights_of(wire, lane);
-	const struct lg_parcel *parcel = oldest(flights);
-	int32_t correlation;
-	struct lg_answer answer;
-	struct lg_ack ack;
-	void *response;
-	int rc;
+	settle_acked(wire);
+	if (lg_parcel_settle(parcel, wire->load, answer, now))
+		kt_fail(&wire->base.fatal, KT_ENOMEM, "out of memory for tracking records");
+}
 
-	if (!wire->read_at)
-		wire->read_at = lg_now();
-	if (parcel && !parcel->illegal && lg_ack_match(&flights->ack, p, n, &ack) &&
-	    ack.correlation == parcel->correlation && ack.partition == parcel->partition) {
-		add_acked(wire, lane, parcel, ack.base_offset);
-		lg_ring_drop(&flights->ring);
-		return 0;
-	}
-	kw_arena_reset(&wire->arena);
-	rc = kc_decode(API_PRODUCE, lane->version, p, n, &wire->arena, &correlation, &response, err);
-	if (rc)
-		return rc;
-	if (!parcel || correlation != parcel->correlation)
-		return kt_fail(err, KT_ECORRUPT, "a Produce response has the unexpected correlation id %d",
-			       (int)correlation);
+static int decode_answer(struct wire *wire, struct lg_exchange *exchange, struct kw_slice frame, int64_t now,
+			 struct kt_err *err)
+{
+	const struct kw_ProduceResponse *response = lg_exchange_decode(exchange, frame, &wire->arena, err);
+	const struct kw_ProduceResponse_PartitionProduceResponse *partition;
+	const struct lg_parcel *parcel = parcel_of(exchange);
+	struct lg_answer answer;
+
+	if (!response)
+		return err->code;
 	partition = lg_parcel_response(parcel, response);
 	if (!partition)
 		return kt_fail(err, KT_ECORRUPT, "a Produce response is for a different partition than its request");
 	lg_parcel_judge(parcel, partition, &answer);
 	if (answer.code == 0 && !parcel->illegal) {
-		add_acked(wire, lane, parcel, answer.offset);
-		lg_ack_learn(&flights->ack, lane->version, p, n, response);
+		add_acked(wire, exchange, answer.offset, now);
+		if (wire->ack_version != exchange->version)
+			wire->ack.size = 0;
+		wire->ack_version = exchange->version;
+		lg_ack_learn(&wire->ack, exchange->version, frame.p, frame.n, response);
 	} else {
-		settle_acked(wire);
-		rc = lg_parcel_settle(parcel, wire->load, &answer, wire->read_at);
+		settle(wire, parcel, &answer, now);
 	}
-	flights->throttled_until =
-		lg_load_throttled(wire->load, lane->node, ((struct kw_ProduceResponse *)response)->throttleTimeMs);
-	lg_routes_heed(&wire->routes, answer.code);
-	lg_ring_drop(&flights->ring);
-	return rc ? kt_fail(err, rc, "out of memory for tracking records") : 0;
+	exchange->throttle_ms = response->throttleTimeMs;
+	lg_load_throttled(wire->load, exchange->node, exchange->throttle_ms);
+	lg_topic_feed_heed(&wire->base, parcel->partition, exchange->node, answer.code);
+	return 0;
 }
 
-/* Takes all answers that have arrived. */
-static void read_lane(void *arg, struct lg_lane *lane)
+static int take(struct lg_feed *feed, struct lg_exchange *exchange, struct kw_slice frame, int64_t now,
+		struct kt_err *err)
 {
-	struct wire *wire = arg;
-	struct kt_err err = {0};
-	int rc;
+	/* With acks=0 there is no answer: written is all that can be known. */
+	static const struct lg_answer written = {.expected = true, .offset = LG_NO_OFFSET};
+	const struct lg_parcel *parcel = parcel_of(exchange);
+	struct wire *wire = wire_of(feed);
+	struct lg_ack ack;
 
-	wire->read_at = 0;
-	rc = lg_lane_read(lane, take_answer, wire, &err);
+	if (!frame.p)
+		settle(wire, parcel, &written, now);
+	else if (!parcel->illegal && wire->ack_version == exchange->version &&
+		 lg_ack_match(&wire->ack, frame.p, frame.n, &ack) && ack.correlation == exchange->correlation &&
+		 ack.partition == parcel->partition)
+		add_acked(wire, exchange, ack.base_offset, now);
+	else if (decode_answer(wire, exchange, frame, now, err))
+		return err->code;
+	recycle(wire, exchange->context);
+	return 0;
+}
+
+/* ---- failures ---- */
+
+/* For a parcel that is given up on purpose before it is sent. */
+static void withdraw(struct wire *wire, struct flight *flight)
+{
+	struct lg_span span = lg_parcel_span(&flight->parcel);
+
+	if (span.n > 0)
+		(wire->drops_surplus ? lg_load_discard : lg_load_settle)(wire->load, &span, LG_NOT_SENT);
+	release_batch(wire, flight);
+}
+
+static void fail(struct lg_feed *feed, struct lg_exchange *exchange, const struct kt_err *cause)
+{
+	struct wire *wire = wire_of(feed);
+	struct flight *flight = exchange->context;
+	char text[600];
+
 	settle_acked(wire);
-	if (rc < 0)
-		give_up(wire, lane, &err);
-}
-
-/* Waits until something can be read or until the given time, and reads it. */
-static void wait_and_read(struct wire *wire, int64_t until)
-{
-	lg_routes_poll(&wire->routes, until, read_lane, wire);
-	for (int i = 0; i < wire->routes.nlanes; i++) {
-		struct lg_lane *lane = &wire->routes.lanes[i];
-		const struct lg_parcel *parcel = oldest(&wire->flights[i]);
-		bool has_moved = false;
-
-		if (lane->conn && watch(wire, lane, &has_moved) == LG_LANE_DEAD && may_give_up(wire))
-			drop_lane(wire, lane, false, "the broker is back, but did not respond on this connection");
-		else if (parcel && lg_now() - turn_began(wire, lane, parcel->sent) >
-			 (has_moved && wire->planned_all && may_give_up(wire) ? DEPOSED_MS : ANSWER_MS) * LG_MS)
-			drop_lane(wire, lane, false, "the request timed out without a response");
+	if (exchange->sent && cause) {
+		lg_parcel_give_up(&flight->parcel, wire->load, false, kt_err_line(cause, text, sizeof text));
+	} else if (exchange->sent) {
+		lg_parcel_give_up(&flight->parcel, wire->load, true,
+				  wire->load->gave_up ? "no response by the end of the phase" : "the run was stopped");
+	} else if (cause) {
+		count_held(wire, exchange);
+		lg_parcel_drop(&flight->parcel, wire->load, !exchange->is_blocked);
+		release_batch(wire, flight);
+	} else {
+		withdraw(wire, flight);
 	}
+	recycle(wire, flight);
 }
 
-/* ---- the loop ---- */
-
-static int in_flight(const struct wire *wire)
+/* Requests stay pending on a silent broker whose partition has moved, because it may still respond. Like those without
+ * a leader, they are part of an outage that the new leader's first response ends. */
+static void stall(struct lg_feed *feed, const struct lg_exchange *exchange)
 {
-	int n = 0;
+	struct wire *wire = wire_of(feed);
 
-	for (int i = 0; i < wire->routes.nlanes; i++)
-		n += wire->flights[i].ring.n;
-	return n;
+	settle_acked(wire);
+	lg_load_stalled(wire->load, exchange->slot, exchange->sent ? exchange->sent : exchange->intended);
 }
 
+static void lose(struct lg_feed *feed, bool was_open, const struct kt_err *cause)
+{
+	struct lg_load *load = wire_of(feed)->load;
+	char text[600];
+
+	lg_load_event(load, kt_err_line(cause, text, sizeof text));
+	/* what counts as acknowledged may still arrive behind what comes next */
+	if (was_open && load->phase->acks == 0)
+		load->guarantee.ordered = false;
+}
+
+/* A slow broker looks like a hung one. So requests are given up before their timeout only where an unknown outcome is
+ * no violation, and on a former leader only at the end of the phase. */
+static void adjust_patience(struct lg_feed *feed, struct lg_patience *patience)
+{
+	const struct wire *wire = wire_of(feed);
+
+	patience->drops_ignored = wire->load->phase->allowed.retriable;
+	if (!patience->drops_ignored || !wire->planned_all)
+		patience->deposed_ms = patience->timeout_ms;
+}
+
+/* ---- the schedule ---- */
+
+/* Without a rate, what is planned ahead was never due, and need not be sent long after the end. */
+static void drop_surplus(struct wire *wire)
+{
+	wire->drops_surplus = !wire->paced && wire->unsent > 0 && lg_load_over(wire->load, lg_now() - LG_SECOND);
+	if (wire->drops_surplus)
+		lg_sender_withdraw(wire->base.sender, true);
+	wire->drops_surplus = false;
+}
+
+/* Waking for each parcel that could only join a queue would take processor time from a saturated broker. */
 static int64_t next_wake(const struct wire *wire)
 {
-	const struct lg_parcel *parcel = &wire->ahead[wire->ahead_ring.first];
-	int64_t now = lg_now(), wake = now + 50 * LG_MS;
+	int64_t plan_at = can_plan(wire) ? wire->load->started + wire->next_at - AHEAD_NS : INT64_MAX, due = INT64_MAX;
 
-	if (!wire->planned_all && wire->ahead_ring.n < AHEAD && wire->load->started + wire->next_at - AHEAD_NS < wake)
-		wake = wire->load->started + wire->next_at - AHEAD_NS;
-	if (wire->ahead_ring.n > 0 && parcel->sent < 0)      /* held back: an answer makes room, or the backoff ends */
-		return wake;
-	return wire->ahead_ring.n > 0 && parcel->intended < wake ? parcel->intended : wake;
+	for (int i = 0; i < wire->ahead_ring.n; i++) {
+		const struct lg_parcel *parcel = &wire->ahead[lg_ring_at(&wire->ahead_ring, i)]->parcel;
+
+		due = parcel->intended;
+		if (!lg_sender_has_queue(wire->base.sender, wire->base.roles.leaders[parcel->partition]))
+			break;
+	}
+	return MIN(plan_at, due);
 }
 
 static bool has_work(const struct wire *wire)
 {
-	return !wire->planned_all || wire->ahead_ring.n > 0 || in_flight(wire) > 0;
+	return !wire->planned_all || wire->unsent > 0 || lg_sender_backlog(wire->base.sender).in_flight > 0;
 }
 
 static void run_load(struct wire *wire)
 {
+	const struct kt_err *fatal = &wire->base.fatal;
+
 	look_ahead(wire, lg_now());
-	while (!wire->fatal.code && has_work(wire) && !lg_stopped() && !lg_load_gives_up(wire->load)) {
+	while (!fatal->code && has_work(wire) && !lg_stopped() && !lg_load_gives_up(wire->load)) {
 		send_due(wire);
 		plan_some(wire);
-		if (!wire->fatal.code && has_work(wire))
-			wait_and_read(wire, next_wake(wire));
+		send_due(wire);
+		drop_surplus(wire);
+		if (!fatal->code && has_work(wire))
+			lg_sender_poll(wire->base.sender, next_wake(wire));
+		settle_acked(wire);
 	}
-	wire->load->complete = !lg_load_is_abandoned(wire->load) && !wire->fatal.code;
+	wire->load->complete = !lg_load_is_abandoned(wire->load) && !fatal->code;
 }
 
 /* After the user stopped the run: a short while for what is in flight. */
 static void wind_down(struct wire *wire)
 {
-	int64_t end = lg_now() + STOP_WAIT;
+	lg_sender_withdraw(wire->base.sender, false);
+	lg_sender_linger(wire->base.sender);
+	settle_acked(wire);
+	lg_topic_feed_stop(&wire->base);
+	while (wire->ahead_ring.n > 0) {
+		struct flight *flight = pop_ahead(wire);
 
-	while (in_flight(wire) > 0 && lg_now() < end && !wire->fatal.code && !wire->load->gave_up)
-		wait_and_read(wire, lg_now() + 10 * LG_MS);
-	for (int i = 0; i < wire->routes.nlanes; i++)
-		drop_lane(wire, &wire->routes.lanes[i], true,
-			  wire->load->gave_up ? "no response by the end of the phase" : "the run was stopped");
-	for (; wire->ahead_ring.n > 0; lg_ring_drop(&wire->ahead_ring)) {
-		struct lg_span span = lg_parcel_span(&wire->ahead[wire->ahead_ring.first]);
-
-		if (span.n > 0)
-			lg_load_settle(wire->load, &span, LG_NOT_SENT);
+		withdraw(wire, flight);
+		recycle(wire, flight);
 	}
 }
 
 static int start(struct wire *wire, struct kt_err *err)
 {
+	static const struct lg_feed_ops ops = {
+		.choose = choose, .route = lg_topic_feed_route, .put = put, .take = take, .write = count_sent,
+		.fail = fail, .suspect = lg_topic_feed_suspect, .stall = stall, .lose = lg_topic_feed_lose,
+		.adjust_patience = adjust_patience, .tick = lg_topic_feed_tick,
+	};
 	struct lg_load *load = wire->load;
-	int rc = lg_load_batch_schedule(load, &wire->schedule, err);
+	const struct lg_phase *phase = load->phase;
+	struct lg_topic_spec spec = {
+		.ops = &ops, .lose = lose, .bootstrap = lg_plan_brokers(load->plan), .topic = phase->topic,
+		.login = &load->plan->login, .npartitions = load->npartitions, .api = LG_PRODUCE, .oldest = VERSION_MIN,
+		.newest = VERSION_MAX, .in_flight = phase->in_flight, .is_one_way = phase->acks == 0,
+		.rate = (phase->rate.from + phase->rate.to) / 2 / phase->batch,
+	};
 
-	wire->records_left = load->phase->rate.count > 0 ? load->phase->rate.count : INT64_MAX;
-	if (rc == 0)
-		rc = lg_packer_init(&wire->packer, load, err);
-	if (rc == 0)
-		rc = lg_routes_open(&wire->routes, lg_plan_brokers(load->plan), &load->plan->login, load->phase->topic,
-				    load->npartitions, API_PRODUCE, VERSION_MIN, VERSION_MAX, err);
-	return rc;
+	if (lg_load_batch_schedule(load, &wire->schedule, err) || lg_packer_init(&wire->packer, load, err) ||
+	    lg_topic_feed_init(&wire->base, &spec, err))
+		return err->code;
+	wire->records_left = phase->rate.count > 0 ? phase->rate.count : INT64_MAX;
+	wire->paced = lg_schedule_paced(&wire->schedule);
+	wire->unsent_max = wire->paced ? MIN(LG_PACED_BACKLOG, AHEAD + BACKLOG_RECORDS / phase->batch) :
+					 LG_UNPACED_BACKLOG;
+	return lg_topic_feed_connect(&wire->base);
 }
 
 static void fini(struct wire *wire)
 {
-	lg_routes_fini(&wire->routes);
-	for (int i = 0; i < LG_LANES_MAX; i++) {
-		free(wire->flights[i].parcels);
-		kw_buf_fini(&wire->flights[i].unwritten);
+	lg_topic_feed_fini(&wire->base);
+	for (struct flight *flight; (flight = wire->spare);) {
+		wire->spare = flight->next;
+		free(flight);
 	}
-	for (int i = 0; i < AHEAD; i++)
-		kw_buf_fini(&wire->ahead[i].batch);
+	for (int i = 0; i < wire->nbuffers; i++)
+		kw_buf_fini(&wire->buffers[i].batch);
+	kw_buf_fini(&wire->head.bytes);
 	lg_packer_fini(&wire->packer);
 	kw_arena_fini(&wire->arena);
 	free(wire);
@@ -578,23 +565,18 @@ int lg_wire_run(struct lg_load *load, struct kt_err *err)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	wire->load = load;
 	wire->ahead_ring.max = AHEAD;
+	wire->nbuffers = AHEAD + 1;
 	kw_arena_init(&wire->arena, 64 << 20);
-	for (int i = 0; i < AHEAD; i++)
-		kw_buf_init(&wire->ahead[i].batch, 0);
 	load->guarantee = (struct lg_guarantee){.kept = load->phase->acks != 0, .once = true, .ordered = true};
 	load->records_per_request = load->phase->batch;
-	rc = start(wire, err);
-	if (rc == 0) {
-		lg_precise_timers();
+	if (start(wire, &wire->base.fatal) == 0) {
 		load->started = lg_now();
-		kc_cancel_waits_if(write_is_futile, wire);
 		run_load(wire);
 		wind_down(wire);
-		kc_cancel_waits_if(NULL, NULL);
-		rc = wire->fatal.code;
-		if (rc && err->code == 0)
-			*err = wire->fatal;
 	}
+	rc = wire->base.fatal.code;
+	if (rc && err->code == 0)
+		*err = wire->base.fatal;
 	fini(wire);
 	return rc;
 }

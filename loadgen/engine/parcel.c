@@ -92,7 +92,7 @@ static void rewrite_batch(struct lg_packer *packer, struct lg_parcel *parcel, in
 	kw_wr32(batch + KW_B_CRC, kw_batch_crc(batch, parcel->batch.n));
 }
 
-static int encode(struct lg_packer *packer, struct lg_parcel *parcel, struct kt_err *err)
+int lg_pack_encode(struct lg_packer *packer, struct lg_parcel *parcel, struct kt_err *err)
 {
 	struct kw_batch_spec spec = kw_batch_spec_default;
 	int rc;
@@ -116,8 +116,8 @@ static int encode(struct lg_packer *packer, struct lg_parcel *parcel, struct kt_
 	return rc;
 }
 
-int lg_pack(struct lg_packer *packer, int32_t partition, int32_t n, const struct lg_illegal *illegal, int64_t intended,
-	    struct lg_parcel *parcel, struct kt_err *err)
+int lg_pack_open(struct lg_packer *packer, int32_t partition, int32_t n, const struct lg_illegal *illegal,
+		 int64_t intended, struct lg_parcel *parcel, struct kt_err *err)
 {
 	parcel->partition = partition;
 	parcel->n = n;
@@ -130,9 +130,17 @@ int lg_pack(struct lg_packer *packer, int32_t partition, int32_t n, const struct
 		choose_bad(packer, parcel);
 	parcel->first = lg_ledger_open(packer->load->ledger, partition, n);
 	if (parcel->first >= 0)
-		return encode(packer, parcel, err);
+		return 0;
 	parcel->n = 0;
 	return kt_fail(err, KT_ENOMEM, "out of memory for tracking records");
+}
+
+int lg_pack(struct lg_packer *packer, int32_t partition, int32_t n, const struct lg_illegal *illegal, int64_t intended,
+	    struct lg_parcel *parcel, struct kt_err *err)
+{
+	int rc = lg_pack_open(packer, partition, n, illegal, intended, parcel, err);
+
+	return rc ? rc : lg_pack_encode(packer, parcel, err);
 }
 
 /* ---- judging ---- */
@@ -275,13 +283,11 @@ void lg_parcel_give_up(const struct lg_parcel *parcel, struct lg_load *load, boo
 	lg_load_settle(load, &span, parcel->sent > 0 ? LG_UNKNOWN : LG_NOT_SENT);
 }
 
-void lg_parcel_drop(const struct lg_parcel *parcel, struct lg_load *load, bool had_leader, bool is_surplus)
+void lg_parcel_drop(const struct lg_parcel *parcel, struct lg_load *load, bool had_leader)
 {
 	struct lg_span span = lg_parcel_span(parcel);
 
-	if (is_surplus)
-		lg_load_discard(load, &span, LG_NOT_SENT);
-	else if (!had_leader)
+	if (!had_leader)
 		lg_parcel_give_up(parcel, load, false, "no partition leader became available in time");
 	else if (!lg_load_excuse(load, &span, LG_NOT_SENT))
 		lg_parcel_give_up(parcel, load, false, "no request could be sent for 30 s, because too many requests "

@@ -18,10 +18,9 @@ struct lg_parcel {
 	size_t invalid_turn;                  /* the load's invalid_sent before the first of them */
 	int64_t value_bytes;
 	int64_t intended, sent;               /* ns of lg_now() */
-	int32_t correlation;
 	bool held;                            /* as in struct lg_span */
 	bool no_record_errors;                /* its version of Produce lacks them */
-	struct kw_buf batch;                  /* encoded; empty after it was sent */
+	struct kw_buf batch;                  /* encoded; not valid after it was sent */
 	int32_t reusable;                     /* records of a plain batch whose bytes are still in that buffer, or 0 */
 };
 
@@ -44,6 +43,10 @@ void lg_packer_fini(struct lg_packer *packer);
  * NULL. On failure parcel->n is the number of entries that were opened, which the caller settles. */
 int lg_pack(struct lg_packer *packer, int32_t partition, int32_t n, const struct lg_illegal *illegal, int64_t intended,
 	    struct lg_parcel *parcel, struct kt_err *err);
+/* The same in two steps. Parcels may be encoded in another order than they were opened. */
+int lg_pack_open(struct lg_packer *packer, int32_t partition, int32_t n, const struct lg_illegal *illegal,
+		 int64_t intended, struct lg_parcel *parcel, struct kt_err *err);
+int lg_pack_encode(struct lg_packer *packer, struct lg_parcel *parcel, struct kt_err *err);
 
 /* What the answer to a parcel says. */
 struct lg_answer {
@@ -64,7 +67,7 @@ void lg_parcel_give_up(const struct lg_parcel *parcel, struct lg_load *load, boo
 /* The parcel's part of a response; NULL if the response is for another partition. */
 const struct kw_ProduceResponse_PartitionProduceResponse *lg_parcel_response(const struct lg_parcel *parcel,
 									     const struct kw_ProduceResponse *response);
-/* Settles a parcel that found no leader or no room. A surplus one is not needed any more. */
-void lg_parcel_drop(const struct lg_parcel *parcel, struct lg_load *load, bool had_leader, bool is_surplus);
+/* Settles a parcel that found no leader or no room. */
+void lg_parcel_drop(const struct lg_parcel *parcel, struct lg_load *load, bool had_leader);
 
 #endif

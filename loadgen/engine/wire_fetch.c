@@ -4,160 +4,118 @@
 #include <stdlib.h>
 
 #include "kw_messages.h"
-#include "lib/client/wait.h"
 #include "lib/wire/record_time.h"
 #include "loadgen/client/consumer_protocol.h"
+#include "loadgen/client/dial.h"
+#include "loadgen/client/topic_feed.h"
 #include "loadgen/workload/clock.h"
 #include "loadgen/workload/record.h"
-#include "loadgen/workload/ring.h"
-#include "loadgen/client/routes.h"
 
-enum { API_FETCH = 1, VERSION_MIN = 4, VERSION_MAX = 12 };   /* from version 13 on topics are named by id */
-
-#define ANSWER_MS 30000
-#define STOP_WAIT (KC_HURRY_GRACE_MS * LG_MS)
-
-struct flight {
-	int32_t correlation, partition;
-	int64_t offset, intended, sent;
-};
-
-struct flights {
-	struct lg_ring ring;
-	struct flight *v;              /* in_flight of them, NULL until the first */
-};
+enum { VERSION_MIN = 4, VERSION_MAX = 12 };   /* from version 13 on topics are named by id */
 
 struct fetcher {
+	struct lg_topic_feed base;
 	const struct lg_fetch_opts *opts;
 	struct lg_fetch_stats *stats;
 	struct lg_schedule schedule;
-	struct lg_routes routes;
-	struct flights flights[LG_LANES_MAX];   /* by lane */
+	int64_t index;                 /* of the next request */
 	int64_t *positions;            /* of each partition */
 	uint32_t topic;
-	struct kw_buf frame;
+	struct kt_err unreachable;     /* the last failure to find a leader, or to connect to it */
 	struct kw_arena arena;
-	struct kt_err fatal;           /* lack of memory: no fault of the broker's */
 };
 
-static struct flights *flights_of(struct fetcher *fetcher, const struct lg_lane *lane)
+static struct fetcher *fetcher_of(struct lg_feed *feed)
 {
-	return &fetcher->flights[lane - fetcher->routes.lanes];
-}
-
-/* NULL if nothing is in flight. */
-static const struct flight *oldest(const struct flights *flights)
-{
-	return flights->ring.n > 0 ? &flights->v[flights->ring.first] : NULL;
-}
-
-static int in_flight(const struct fetcher *fetcher)
-{
-	int n = 0;
-
-	for (int i = 0; i < fetcher->routes.nlanes; i++)
-		n += fetcher->flights[i].ring.n;
-	return n;
-}
-
-static void drop_lane(struct fetcher *fetcher, struct lg_lane *lane, const char *why)
-{
-	struct flights *flights = flights_of(fetcher, lane);
-
-	for (; flights->ring.n > 0; lg_ring_drop(&flights->ring))
-		fetcher->stats->unanswered++;
-	lg_outcomes_add(&fetcher->stats->outcomes, NULL, RD_KAFKA_RESP_ERR__TRANSPORT, lg_stopped(), why);
-	lg_lane_close(&fetcher->routes, lane);
-}
-
-/* After a failure on a connection. */
-static void give_up(struct fetcher *fetcher, struct lg_lane *lane, const struct kt_err *err)
-{
-	char text[600];
-
-	if (err->code == KT_ENOMEM)
-		fetcher->fatal = *err;
-	else
-		drop_lane(fetcher, lane, kt_err_line(err, text, sizeof text));
+	return (struct fetcher *)feed;
 }
 
 /* ---- requests ---- */
 
-static int encode(struct fetcher *fetcher, struct lg_lane *lane, struct flight *flight, struct kt_err *err)
+static void choose(struct lg_feed *feed, int role, struct lg_exchange *exchange)
 {
+	struct fetcher *fetcher = fetcher_of(feed);
+
+	(void)role;
+	exchange->slot = (int32_t)(fetcher->index++ % fetcher->opts->npartitions);
+}
+
+static int put(struct lg_feed *feed, struct lg_exchange *exchange, const int16_t *newest, struct kw_buf *out,
+	       struct kt_err *err)
+{
+	struct fetcher *fetcher = fetcher_of(feed);
 	struct kw_FetchRequest_FetchPartition partition =
-		lg_fetch_partition(flight->partition, flight->offset, fetcher->opts->max_bytes);
-	struct kw_FetchRequest_FetchTopic topic = {
-		.topic = kw_str(fetcher->opts->topic), .partitions = {&partition, 1},
-	};
+		lg_fetch_partition(exchange->slot, fetcher->positions[exchange->slot], fetcher->opts->max_bytes);
+	struct kw_FetchRequest_FetchTopic topic = {.topic = fetcher->base.topic, .partitions = {&partition, 1}};
 	struct kw_FetchRequest request = lg_fetch_request(&topic, 1, fetcher->opts->max_bytes);
 
-	kw_buf_clear(&fetcher->frame);
-	return kc_encode(lane->conn, API_FETCH, lane->version, &request, &fetcher->frame, &flight->correlation, err);
+	exchange->offset = partition.fetchOffset;
+	lg_topic_feed_pick_version(&fetcher->base, exchange, newest);
+	return lg_exchange_encode(exchange, kw_str(LG_CLIENT_ID), &request, out, err);
 }
 
-static struct flight *new_flight(const struct fetcher *fetcher, struct flights *flights, struct kt_err *err)
+static void count_sent(struct lg_feed *feed, struct lg_exchange *first)
 {
-	int place;
+	struct lg_fetch_stats *stats = fetcher_of(feed)->stats;
 
-	if (!flights->v) {
-		flights->ring.max = fetcher->opts->in_flight;
-		flights->v = calloc((size_t)flights->ring.max, sizeof *flights->v);
-		if (!flights->v)
-			kt_fail(err, KT_ENOMEM, "out of memory");
+	for (const struct lg_exchange *exchange = first; exchange; exchange = exchange->next) {
+		lg_meter_sent(&stats->meter, exchange->intended, exchange->sent, 1);
+		stats->requests++;
 	}
-	place = flights->v ? lg_ring_take(&flights->ring) : -1;
-	return place < 0 ? NULL : &flights->v[place];
 }
 
-/* False if the request cannot go out now, for a reason that is noted. */
-static bool send_request(struct fetcher *fetcher, int32_t partition, int64_t intended)
-{
-	struct kt_err err = {0};
-	struct lg_lane *lane = lg_routes_lane(&fetcher->routes, partition, &err);
-	bool ready = lane && lg_lane_ready(&fetcher->routes, lane, flights_of(fetcher, lane)->ring.n, &err);
-	struct flight *flight = ready ? new_flight(fetcher, flights_of(fetcher, lane), &err) : NULL;
-	char *why = fetcher->stats->not_sent_why;
+/* ---- failures ---- */
 
-	if (err.code == KT_ENOMEM)
-		fetcher->fatal = err;
-	if (!flight) {
-		if (err.code || lane)   /* else nothing was tried, and what was said before still holds */
-			snprintf(why, sizeof fetcher->stats->not_sent_why, "%.150s",
-				 lane ? "no request could be sent for 30 s, because too many requests to the partition "
-					"leader were pending" : err.text);
-		return false;
-	}
-	*flight = (struct flight){
-		.partition = partition, .offset = fetcher->positions[partition], .intended = intended,
-	};
-	if (encode(fetcher, lane, flight, &err) == 0) {
-		flight->sent = lg_now();
-		lg_meter_sent(&fetcher->stats->meter, intended, flight->sent, 1);
-		fetcher->stats->requests++;
-		kc_write(lane->conn, fetcher->frame.p, fetcher->frame.n, kc_now_ms() + ANSWER_MS, &err);
-	} else {
-		lg_ring_untake(&flights_of(fetcher, lane)->ring);
-	}
-	if (err.code)
-		give_up(fetcher, lane, &err);
-	return true;
+static void fail(struct lg_feed *feed, struct lg_exchange *exchange, const struct kt_err *cause)
+{
+	const struct fetcher *fetcher = fetcher_of(feed);
+	struct lg_fetch_stats *stats = fetcher->stats;
+
+	stats->unanswered += exchange->sent != 0;
+	if (exchange->sent || !cause)
+		return;
+	stats->not_sent++;
+	if (fetcher->unreachable.code)
+		cause = &fetcher->unreachable;
+	snprintf(stats->not_sent_why, sizeof stats->not_sent_why, "%.150s",
+		 exchange->is_blocked ? cause->text :
+		 "no request could be sent for 30 s, because too many requests to the partition leader were pending");
+}
+
+static void lose(struct lg_feed *feed, bool was_open, const struct kt_err *cause)
+{
+	struct fetcher *fetcher = fetcher_of(feed);
+	char text[600];
+
+	if (was_open)
+		lg_outcomes_add(&fetcher->stats->outcomes, NULL, RD_KAFKA_RESP_ERR__TRANSPORT, lg_stopped(),
+				kt_err_line(cause, text, sizeof text));
+	else
+		fetcher->unreachable = *cause;
+}
+
+static void adjust_patience(struct lg_feed *feed, struct lg_patience *patience)
+{
+	(void)feed;
+	patience->deposed_ms = 0;
+	patience->drops_ignored = true;
 }
 
 /* ---- records ---- */
 
 struct visit {
 	struct fetcher *fetcher;
-	const struct flight *flight;
+	const struct lg_exchange *flight;
 	const struct kw_batch *batch;
 };
 
-static void note_damage(struct lg_fetch_stats *stats, const struct flight *flight, int64_t offset, const char *what)
+static void note_damage(struct lg_fetch_stats *stats, const struct lg_exchange *flight, int64_t offset,
+			const char *what)
 {
 	stats->corrupt++;
 	if (!stats->damage[0])
 		snprintf(stats->damage, sizeof stats->damage, "partition %d, offset %lld: %.100s",
-			 (int)flight->partition, (long long)offset, what);
+			 (int)flight->slot, (long long)offset, what);
 }
 
 static int judge_record(void *arg, int32_t index, const struct kw_record *record)
@@ -167,7 +125,7 @@ static int judge_record(void *arg, int32_t index, const struct kw_record *record
 	int64_t offset = visit->batch->baseOffset + record->offsetDelta;
 	struct lg_stamp stamp;
 	struct lg_received received =
-		lg_received_in(visit->fetcher->topic, visit->flight->partition, visit->batch, record);
+		lg_received_in(visit->fetcher->topic, visit->flight->slot, visit->batch, record);
 	char damage[LG_DAMAGE_TEXT];
 
 	(void)index;
@@ -191,7 +149,7 @@ static int judge_record(void *arg, int32_t index, const struct kw_record *record
 
 /* Walks all whole batches; the last one of an answer may be cut off. *next is the offset after the last record. Fails
  * for want of memory alone. */
-static int read_records(struct fetcher *fetcher, const struct flight *flight, const struct kw_records *records,
+static int read_records(struct fetcher *fetcher, const struct lg_exchange *flight, const struct kw_records *records,
 			int64_t *next, struct kt_err *err)
 {
 	size_t at = 0, n = records->n < 0 ? 0 : (size_t)records->n;
@@ -219,15 +177,14 @@ static int read_records(struct fetcher *fetcher, const struct flight *flight, co
 
 /* ---- answers ---- */
 
-static int take_partition(struct fetcher *fetcher, const struct flight *flight,
+static int take_partition(struct fetcher *fetcher, const struct lg_exchange *flight,
 			  const struct kw_FetchResponse_PartitionData *data, int64_t now, struct kt_err *err)
 {
 	struct lg_fetch_stats *stats = fetcher->stats;
-	int64_t *position = &fetcher->positions[flight->partition], next;
+	int64_t *position = &fetcher->positions[flight->slot], next;
 
 	if (data->errorCode) {
 		lg_outcomes_add(&stats->outcomes, NULL, data->errorCode, false, "");
-		lg_routes_heed(&fetcher->routes, data->errorCode);
 		return 0;
 	}
 	if (data->records.n > 0) {
@@ -241,147 +198,109 @@ static int take_partition(struct fetcher *fetcher, const struct flight *flight,
 	if (read_records(fetcher, flight, &data->records, &next, err))
 		return err->code;
 	if (*position == flight->offset)
-		*position = next >= data->highWatermark ? fetcher->opts->begins[flight->partition] : next;
+		*position = next >= data->highWatermark ? fetcher->opts->begins[flight->slot] : next;
 	return 0;
 }
 
-static int take_answer(void *arg, struct lg_lane *lane, const uint8_t *p, size_t n, struct kt_err *err)
+static int take(struct lg_feed *feed, struct lg_exchange *exchange, struct kw_slice frame, int64_t now,
+		struct kt_err *err)
 {
-	struct fetcher *fetcher = arg;
-	struct flights *flights = flights_of(fetcher, lane);
-	const struct flight *flight = oldest(flights);
-	const struct kw_FetchResponse *response;
-	int64_t now = lg_now();
-	int32_t correlation;
-	void *decoded;
-	int rc;
+	struct fetcher *fetcher = fetcher_of(feed);
+	const struct kw_FetchResponse *response = lg_exchange_decode(exchange, frame, &fetcher->arena, err);
+	const struct kw_FetchResponse_PartitionData *data;
 
-	kw_arena_reset(&fetcher->arena);
-	rc = kc_decode(API_FETCH, lane->version, p, n, &fetcher->arena, &correlation, &decoded, err);
-	if (rc)
-		return rc;
-	response = decoded;
-	if (!flight)
-		return kt_fail(err, KT_ECORRUPT, "the broker sent an unexpected Fetch response: no request was in "
-			       "flight");
-	if (correlation != flight->correlation)
-		return kt_fail(err, KT_ECORRUPT, "a Fetch response has correlation id %d instead of %d",
-			       (int)correlation, (int)flight->correlation);
+	if (!response)
+		return err->code;
+	exchange->throttle_ms = response->throttleTimeMs;
 	fetcher->stats->last = now;
 	fetcher->stats->throttled += response->throttleTimeMs > 0;
-	if (response->errorCode)
+	if (response->errorCode) {
 		lg_outcomes_add(&fetcher->stats->outcomes, NULL, response->errorCode, false, "");
-	else if (response->responses.n != 1 || response->responses.v[0].partitions.n != 1 ||
-		 response->responses.v[0].partitions.v[0].partitionIndex != flight->partition)
+		return 0;
+	}
+	if (response->responses.n != 1 || response->responses.v[0].partitions.n != 1 ||
+	    response->responses.v[0].partitions.v[0].partitionIndex != exchange->slot)
 		return kt_fail(err, KT_ECORRUPT, "a Fetch response is for a different partition than its request");
-	else if (take_partition(fetcher, flight, &response->responses.v[0].partitions.v[0], now, err))
-		return err->code;
-	lg_ring_drop(&flights->ring);
-	return 0;
+	data = &response->responses.v[0].partitions.v[0];
+	lg_topic_feed_heed(&fetcher->base, exchange->slot, exchange->node, data->errorCode);
+	return take_partition(fetcher, exchange, data, now, err);
 }
 
-static void read_lane(void *arg, struct lg_lane *lane)
+/* ---- the schedule ---- */
+
+static bool goes_on(const struct fetcher *fetcher)
 {
-	struct fetcher *fetcher = arg;
-	struct kt_err err = {0};
-
-	if (lg_lane_read(lane, take_answer, fetcher, &err) < 0)
-		give_up(fetcher, lane, &err);
+	return !lg_stopped() && !fetcher->base.fatal.code;
 }
 
-/* ---- the loop ---- */
-
-static void read_until(struct fetcher *fetcher, int64_t until)
+/* Reads responses until the time has come, and fewer than `backlog` requests wait. */
+static void await_turn(struct fetcher *fetcher, int64_t intended, int backlog)
 {
-	lg_routes_poll(&fetcher->routes, until, read_lane, fetcher);
-	for (int i = 0; i < fetcher->routes.nlanes; i++) {
-		const struct flight *flight = oldest(&fetcher->flights[i]);
-		struct lg_lane *lane = &fetcher->routes.lanes[i];
-		enum lg_lane_state state = LG_LANE_RESPONSIVE;
+	struct lg_sender *sender = fetcher->base.sender;
 
-		if (lane->conn)
-			state = lg_lane_watch(&fetcher->routes, lane, flight ? flight->sent : 0);
-		if (!flight || state == LG_LANE_RESPONSIVE)
-			continue;
-		if (state == LG_LANE_DEAD || fetcher->routes.leaders[flight->partition] != i ||
-		    lg_now() - flight->sent > ANSWER_MS * LG_MS)
-			drop_lane(fetcher, lane, "the request timed out without a response");
-	}
+	do
+		lg_sender_poll(sender, lg_sender_backlog(sender).waiting < backlog ? intended : INT64_MAX);
+	while (goes_on(fetcher) && (lg_sender_backlog(sender).waiting >= backlog || lg_now() < intended));
 }
 
-/* Waits for the time and for room, reading meanwhile, until the user stops, memory runs out, or nobody has taken the
- * request for so long that its answer would come too late. */
-static void send_at(struct fetcher *fetcher, int32_t partition, int64_t intended)
-{
-	int64_t too_late = intended + ANSWER_MS * LG_MS;
-	bool held = false;
-
-	while (!lg_stopped() && !fetcher->fatal.code) {
-		int64_t now = lg_now();
-
-		if (now >= intended && send_request(fetcher, partition, intended))
-			return;
-		if (now >= too_late) {
-			fetcher->stats->not_sent++;
-			return;
-		}
-		fetcher->stats->held += now >= intended && !held;
-		held = held || now >= intended;
-		read_until(fetcher, held ? now + LG_MS : intended);
-	}
-}
-
+/* Without a rate, a request is due as soon as the previous one has been sent. */
 static void run(struct fetcher *fetcher)
 {
+	struct lg_sender *sender = fetcher->base.sender;
 	bool paced = lg_schedule_paced(&fetcher->schedule);
-	int64_t start = fetcher->stats->started = lg_now(), at, stop;
+	int64_t start = fetcher->stats->started = lg_now(), at;
 	int64_t end = start + (int64_t)(fetcher->opts->rate.seconds * 1e9);
 
-	for (int64_t i = 0; (at = lg_schedule_next(&fetcher->schedule)) >= 0; i++) {
-		if (!paced && fetcher->opts->rate.seconds > 0 && lg_now() >= end)
+	while ((at = lg_schedule_next(&fetcher->schedule)) >= 0) {
+		await_turn(fetcher, start + at, paced ? LG_PACED_BACKLOG : 1);
+		if (!goes_on(fetcher) || (!paced && fetcher->opts->rate.seconds > 0 && lg_now() >= end))
 			break;
-		send_at(fetcher, (int32_t)(i % fetcher->opts->npartitions), paced ? start + at : lg_now());
-		if (lg_stopped() || fetcher->fatal.code)
-			break;
-		read_until(fetcher, 0);
+		if (!lg_sender_offer(sender, paced ? start + at : lg_now()))
+			fetcher->stats->held++;
 	}
-	stop = lg_now() + STOP_WAIT;
-	while (in_flight(fetcher) > 0 && !fetcher->fatal.code && (!lg_stopped() || lg_now() < stop))
-		read_until(fetcher, lg_now() + 10 * LG_MS);
-	fetcher->stats->unanswered += in_flight(fetcher);
+	while (goes_on(fetcher) && lg_sender_backlog(sender).waiting + lg_sender_backlog(sender).in_flight > 0)
+		lg_sender_poll(sender, INT64_MAX);
+	lg_sender_withdraw(sender, false);
+	lg_sender_linger(sender);
 }
 
 int lg_wire_fetch(const struct lg_fetch_opts *opts, struct lg_fetch_stats *stats, struct kt_err *err)
 {
+	static const struct lg_feed_ops ops = {
+		.choose = choose, .route = lg_topic_feed_route, .put = put, .take = take, .write = count_sent,
+		.fail = fail, .suspect = lg_topic_feed_suspect, .lose = lg_topic_feed_lose,
+		.adjust_patience = adjust_patience, .tick = lg_topic_feed_tick,
+	};
+	struct lg_topic_spec spec = {
+		.ops = &ops, .lose = lose, .bootstrap = opts->bootstrap, .topic = opts->topic, .login = opts->login,
+		.npartitions = opts->npartitions, .api = LG_FETCH, .oldest = VERSION_MIN, .newest = VERSION_MAX,
+		.in_flight = opts->in_flight, .rate = (opts->rate.from + opts->rate.to) / 2,
+	};
 	struct fetcher *fetcher = calloc(1, sizeof *fetcher);
+	struct kt_err *fatal;
 	int rc;
 
 	if (!fetcher)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
+	fatal = &fetcher->base.fatal;
 	fetcher->opts = opts;
 	fetcher->stats = stats;
 	fetcher->topic = lg_topic_id(opts->topic);
-	kw_buf_init(&fetcher->frame, 0);
 	kw_arena_init(&fetcher->arena, 512 << 20);
 	fetcher->positions = calloc((size_t)opts->npartitions, sizeof *fetcher->positions);
-	rc = fetcher->positions ? lg_schedule_init(&fetcher->schedule, &opts->rate, opts->seed, err) :
-	     kt_fail(err, KT_ENOMEM, "out of memory");
-	if (rc == 0)
-		rc = lg_routes_open(&fetcher->routes, opts->bootstrap, opts->login, opts->topic, opts->npartitions,
-				    API_FETCH, VERSION_MIN, VERSION_MAX, err);
-	if (rc == 0) {
+	if (!fetcher->positions) {
+		kt_fail(fatal, KT_ENOMEM, "out of memory");
+	} else if (lg_schedule_init(&fetcher->schedule, &opts->rate, opts->seed, fatal) == 0 &&
+		   lg_topic_feed_init(&fetcher->base, &spec, fatal) == 0 &&
+		   lg_topic_feed_connect(&fetcher->base) == 0) {
 		memcpy(fetcher->positions, opts->begins, (size_t)opts->npartitions * sizeof *opts->begins);
-		lg_precise_timers();
 		run(fetcher);
-		rc = fetcher->fatal.code;
-		if (rc && err->code == 0)
-			*err = fetcher->fatal;
 	}
-	lg_routes_fini(&fetcher->routes);
-	for (int i = 0; i < LG_LANES_MAX; i++)
-		free(fetcher->flights[i].v);
+	rc = fatal->code;
+	if (rc && err->code == 0)
+		*err = *fatal;
+	lg_topic_feed_fini(&fetcher->base);
 	free(fetcher->positions);
-	kw_buf_fini(&fetcher->frame);
 	kw_arena_fini(&fetcher->arena);
 	free(fetcher);
 	return rc;

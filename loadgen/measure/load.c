@@ -164,10 +164,14 @@ bool lg_load_excuse(struct lg_load *load, const struct lg_span *span, enum lg_fa
 void lg_load_settle(struct lg_load *load, const struct lg_span *span, enum lg_fate fate)
 {
 	lg_load_discard(load, span, fate);
-	if (fate == LG_REFUSED || fate == LG_REFUSED_WITH_BATCH || lg_stopped())
-		return;
+	if (fate != LG_REFUSED && fate != LG_REFUSED_WITH_BATCH && !lg_stopped())
+		lg_load_stalled(load, span->partition, waiting_since(span));
+}
+
+void lg_load_stalled(struct lg_load *load, int32_t partition, int64_t since)
+{
 	pthread_mutex_lock(&load->lock);
-	lg_outages_fail(&load->outages, span->partition, waiting_since(span));
+	lg_outages_fail(&load->outages, partition, since);
 	pthread_mutex_unlock(&load->lock);
 }
 

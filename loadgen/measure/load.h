@@ -140,6 +140,8 @@ int lg_load_ack(struct lg_load *load, const struct lg_span *span, int64_t offset
 void lg_load_respond(struct lg_load *load, int64_t intended, int64_t sent, int64_t now);
 /* Counts a response. An error that the phase allows counts as expected. */
 void lg_load_outcome(struct lg_load *load, const struct lg_illegal *illegal, int code, bool expected, const char *text);
+/* A write that has been waiting since then has no leader that could take it. */
+void lg_load_stalled(struct lg_load *load, int32_t partition, int64_t since);
 /* No partition could be written in a period that has just ended. */
 void lg_load_blocked(struct lg_load *load, int64_t from, int64_t to);
 /* Counts a response's throttle time, and returns when it ends; 0 without one. */

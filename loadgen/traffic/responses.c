@@ -24,16 +24,9 @@ static bool ends_membership(int code)
 static bool follow_role(struct lg_traffic *traffic, const struct lg_exchange *exchange, int32_t slot, int code)
 {
 	struct lg_coordinator *coordinator = lg_exchange_coordinator(exchange);
+	int32_t *holder = coordinator ? &coordinator->node : NULL;
 
-	if (code == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION || code == KW_ERR_UNKNOWN_TOPIC_ID)
-		traffic->roles.is_stale = true;
-	if (kc_error_action(code) != KC_ACTION_REFRESH)
-		return false;
-	if (slot >= 0 && traffic->roles.leaders[slot] == exchange->node)
-		lg_roles_forget_leader(&traffic->roles, slot);
-	else if (slot < 0 && coordinator && coordinator->node == exchange->node)
-		lg_roles_forget_coordinator(&traffic->roles, coordinator);
-	return slot >= 0 || coordinator;
+	return lg_roles_heed(&traffic->roles, slot >= 0 ? &traffic->roles.leaders[slot] : holder, exchange->node, code);
 }
 
 static int fail_measurement(struct lg_traffic *traffic, const struct lg_exchange *exchange, bool denies_role, int code,

@@ -26,10 +26,4 @@ static inline void lg_ring_drop(struct lg_ring *ring)
 	ring->n--;
 }
 
-/* Gives the place that was taken last back. */
-static inline void lg_ring_untake(struct lg_ring *ring)
-{
-	ring->n--;
-}
-
 #endif
