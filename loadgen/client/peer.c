@@ -5,6 +5,7 @@
 #include <sys/epoll.h>
 #include <sys/param.h>
 
+#include "lib/client/retry.h"
 #include "lib/client/silence.h"
 #include "loadgen/client/dial.h"
 #include "loadgen/client/dialer.h"
@@ -200,14 +201,28 @@ static int adopt(struct lg_link *link, struct kc_conn *conn, struct kt_err *err)
 	return err->code;
 }
 
+/* Earlier connections have worked, so the hint after the semicolon, which is about the security settings, is wrong. */
+static int fail_at_limit(const struct lg_peer *peer, const struct kt_err *why, struct kt_err *err)
+{
+	return kt_fail(err, why->code,
+		       "broker %d accepted only %d of %d connections: %.*s; use fewer connections, or check the "
+		       "broker's max.connections.per.ip and max.connections",
+		       (int)peer->node.id, peer->nopen, peer->nlinks, (int)strcspn(why->text, ";"), why->text);
+}
+
 int lg_peer_connect(struct lg_peer *peer, struct kt_err *err)
 {
+	struct kt_err why = {0};
 	struct kc_conn *conn;
 
-	for (int i = 0; i < peer->nlinks && !err->code; i++)
+	for (int i = 0; i < peer->nlinks && !why.code; i++)
 		if (lg_dial_host(peer->node.host, peer->node.port, peer->pool->login,
-				 kc_now_ms() + LG_REQUEST_TIMEOUT_MS, &conn, err) == 0)
-			adopt(&peer->links[i], conn, err);
+				 kc_now_ms() + LG_REQUEST_TIMEOUT_MS, &conn, &why) == 0)
+			adopt(&peer->links[i], conn, &why);
+	if (peer->nopen > 0 && kc_is_connection_error(why.code))
+		return fail_at_limit(peer, &why, err);
+	if (why.code && !err->code)
+		*err = why;
 	return err->code;
 }
 

@@ -454,6 +454,12 @@ static int allow_descriptors(int connections, struct kt_err *err)
 		       connections, (unsigned long long)files.rlim_max);
 }
 
+static void free_peers(struct lg_sender *sender)
+{
+	while (sender->npeers > 0)
+		lg_peer_free(sender->peers[--sender->npeers]);
+}
+
 int lg_sender_new(const struct lg_sender_spec *spec, const struct lg_feed *feed, struct lg_sender **out,
 		  struct kt_err *err)
 {
@@ -471,6 +477,9 @@ int lg_sender_new(const struct lg_sender_spec *spec, const struct lg_feed *feed,
 		return err->code;
 	for (size_t i = 0; i < sender->npeers && spec->connects == LG_CONNECT_NOW && !err->code; i++)
 		lg_peer_connect(sender->peers[i], err);
+	/* At a broker's limit, these connections would leave none for the caller's clean-up. */
+	if (err->code)
+		free_peers(sender);
 	lg_precise_timers();
 	return err->code;
 }
@@ -479,8 +488,7 @@ void lg_sender_free(struct lg_sender *sender)
 {
 	if (!sender)
 		return;
-	for (size_t i = 0; i < sender->npeers; i++)
-		lg_peer_free(sender->peers[i]);
+	free_peers(sender);
 	lg_dialer_free(sender->pool.retired);
 	for (struct lg_exchange *exchange; (exchange = sender->spare);) {
 		sender->spare = exchange->next;

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The sender beside a broker that holds its requests, or that ignores its connections.
+# The sender beside a broker that holds its requests, ignores its connections, or accepts too few.
 cd "$(dirname "$0")/../../.." || exit 2
 . fixtures/tests/checks.sh
 
@@ -75,5 +75,15 @@ for load in '-e wire -t t --partitions 1' "--workload $dir/workload.json"; do
 	ends "${load%% /*} ends"
 	says 'the broker is back, but did not respond on this connection'
 done
+
+# ---- a broker with a limit on its connections ----
+
+# With so few descriptors, the fakebroker accepts 32 connections.
+ulimit -n 128
+start --port 0 --threads 1 || exit 1
+echo '{"connections": 100, "producers": [{"share": 1}]}' >"$dir/workload.json"
+expect 3 'too many connections' "$build/loadgen" produce -b "$bootstrap" --workload "$dir/workload.json" -d 1
+says 'broker 1 accepted only [0-9]+ of 100 connections: .*max.connections.per.ip'
+omits 'TLS is not blamed' TLS
 
 finish
