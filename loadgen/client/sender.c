@@ -389,8 +389,10 @@ struct lg_backlog lg_sender_backlog(const struct lg_sender *sender)
 	struct lg_backlog backlog = {
 		.waiting = sender->waiting, .in_flight = sender->in_flight, .oldest = sender->oldest};
 
-	for (size_t i = 0; i < sender->npeers; i++)
+	for (size_t i = 0; i < sender->npeers; i++) {
+		backlog.queues += sender->peers[i]->waiting.n > 0;
 		backlog.is_connecting |= lg_peer_is_connecting(sender->peers[i]);
+	}
 	return backlog;
 }
 

@@ -88,6 +88,7 @@ void lg_sender_end(struct lg_sender *sender);
 
 struct lg_backlog {
 	int waiting, in_flight;
+	int queues; /* brokers for which requests wait */
 	bool is_connecting;
 	int64_t oldest; /* a moment ago, none of them had been due before this time */
 };

@@ -65,12 +65,29 @@ static int check_lookup(const struct lg_topic_feed *base, struct kt_err *err)
 	return 0;
 }
 
-static bool knows_all_leaders(const struct lg_roles *roles)
+/* With -1, whether a partition has no leader. */
+static bool leads_any(const struct lg_roles *roles, int32_t node)
 {
 	for (int32_t partition = 0; partition < roles->npartitions; partition++)
-		if (roles->leaders[partition] < 0)
-			return false;
-	return true;
+		if (roles->leaders[partition] == node)
+			return true;
+	return false;
+}
+
+static int count_leaders(const struct lg_roles *roles)
+{
+	int n = 0;
+
+	for (int i = 0; i < roles->nbrokers; i++)
+		n += leads_any(roles, roles->brokers[i].id);
+	return n;
+}
+
+bool lg_topic_feed_is_saturated(const struct lg_topic_feed *base)
+{
+	struct lg_backlog backlog = lg_sender_backlog(base->sender);
+
+	return backlog.waiting > 0 && backlog.queues >= base->nleaders;
 }
 
 /* Returns true if a lookup has ended. Its failure matters only while a leader is unknown. */
@@ -83,6 +100,7 @@ static bool follow_leaders(struct lg_topic_feed *base, int64_t now)
 	base->feed.brokers = base->roles.brokers;
 	base->feed.nbrokers = base->roles.nbrokers;
 	base->feed.epoch++;
+	base->nleaders = count_leaders(&base->roles);
 	base->has_had_several |= base->roles.nbrokers > 1;
 	kt_err_init(&why);
 	if (check_lookup(base, &why) == 0)
@@ -90,7 +108,7 @@ static bool follow_leaders(struct lg_topic_feed *base, int64_t now)
 	base->roles.is_stale = true;
 	if (!base->sender || why.code == KT_ENOMEM)
 		kt_fail(&base->fatal, why.code, "%s", why.text);
-	else if (!knows_all_leaders(&base->roles))
+	else if (leads_any(&base->roles, -1))
 		base->spec.lose(&base->feed, false, &why);
 	return true;
 }

@@ -32,6 +32,7 @@ struct lg_topic_feed {
 	struct lg_topic_spec spec;
 	int16_t oldest[LG_APIS];
 	struct lg_window window;
+	int nleaders;			   /* brokers that led a partition at the last lookup */
 	bool is_starting, has_had_several; /* brokers */
 };
 
@@ -55,6 +56,8 @@ static inline void lg_topic_feed_pick_version(const struct lg_topic_feed *base, 
 	exchange->version = newest[exchange->api] < base->spec.newest ? newest[exchange->api] : base->spec.newest;
 }
 
+/* Whether requests wait for every leader. Further ones could then only lengthen the queues. */
+bool lg_topic_feed_is_saturated(const struct lg_topic_feed *base);
 /* Follows a partition's error code in the response of a broker. */
 void lg_topic_feed_heed(struct lg_topic_feed *base, int32_t partition, int32_t node, int code);
 

@@ -53,6 +53,7 @@ struct wire {
 	struct lg_ring ahead_ring;
 	struct flight *ahead[AHEAD];   /* planned parcels that the sender does not have yet */
 	int unsent, unsent_max;        /* those, and the ones that wait in the sender */
+	int64_t backlogged_at;         /* when the backlog was last at its limit */
 	bool drops_surplus;            /* see drop_surplus() */
 	struct flight *spare;
 	struct buffer buffers[AHEAD + 1];
@@ -243,7 +244,7 @@ static bool repeat_request(const struct head *head, const struct lg_exchange *ex
 
 static void count_held(struct wire *wire, const struct lg_exchange *exchange)
 {
-	if (!exchange->was_held || !wire->paced)
+	if (!wire->paced || !(exchange->was_held || exchange->intended <= wire->backlogged_at))
 		return;
 	parcel_of(exchange)->held = true;
 	wire->load->counters.held++;
@@ -454,6 +455,20 @@ static void adjust_patience(struct lg_feed *feed, struct lg_patience *patience)
 
 /* ---- the schedule ---- */
 
+/* A long backlog costs memory and time, so it may grow only for the sake of a leader that keeps up. */
+static void limit_backlog(struct wire *wire)
+{
+	bool is_saturated;
+
+	if (!wire->paced)
+		return;
+	is_saturated = lg_topic_feed_is_saturated(&wire->base);
+	wire->unsent_max = is_saturated ? AHEAD :
+					  MIN(LG_PACED_BACKLOG, AHEAD + BACKLOG_RECORDS / wire->load->phase->batch);
+	if (is_saturated || wire->unsent >= wire->unsent_max)
+		wire->backlogged_at = lg_now();
+}
+
 /* Without a rate, what is planned ahead was never due, and need not be sent long after the end. */
 static void drop_surplus(struct wire *wire)
 {
@@ -492,6 +507,7 @@ static void run_load(struct wire *wire)
 		send_due(wire);
 		plan_some(wire);
 		send_due(wire);
+		limit_backlog(wire);
 		drop_surplus(wire);
 		if (!fatal->code && has_work(wire))
 			lg_sender_poll(wire->base.sender, next_wake(wire));
@@ -536,8 +552,7 @@ static int start(struct wire *wire, struct kt_err *err)
 		return err->code;
 	wire->records_left = phase->rate.count > 0 ? phase->rate.count : INT64_MAX;
 	wire->paced = lg_schedule_paced(&wire->schedule);
-	wire->unsent_max = wire->paced ? MIN(LG_PACED_BACKLOG, AHEAD + BACKLOG_RECORDS / phase->batch) :
-					 LG_UNPACED_BACKLOG;
+	wire->unsent_max = LG_UNPACED_BACKLOG;
 	return lg_topic_feed_connect(&wire->base);
 }
 

@@ -233,17 +233,22 @@ static bool goes_on(const struct fetcher *fetcher)
 	return !lg_stopped() && !fetcher->base.fatal.code;
 }
 
-/* Reads responses until the time has come, and fewer than `backlog` requests wait. */
-static void await_turn(struct fetcher *fetcher, int64_t intended, int backlog)
+/* Without a rate, a request is due as soon as the previous one has been sent. */
+static bool may_offer(const struct fetcher *fetcher)
 {
-	struct lg_sender *sender = fetcher->base.sender;
+	int most = lg_schedule_paced(&fetcher->schedule) ? LG_PACED_BACKLOG : 1;
 
-	do
-		lg_sender_poll(sender, lg_sender_backlog(sender).waiting < backlog ? intended : INT64_MAX);
-	while (goes_on(fetcher) && (lg_sender_backlog(sender).waiting >= backlog || lg_now() < intended));
+	return lg_sender_backlog(fetcher->base.sender).waiting < most && !lg_topic_feed_is_saturated(&fetcher->base);
 }
 
-/* Without a rate, a request is due as soon as the previous one has been sent. */
+/* Reads responses until the time has come, and the backlog has room. */
+static void await_turn(struct fetcher *fetcher, int64_t intended)
+{
+	do
+		lg_sender_poll(fetcher->base.sender, may_offer(fetcher) ? intended : INT64_MAX);
+	while (goes_on(fetcher) && (!may_offer(fetcher) || lg_now() < intended));
+}
+
 static void run(struct fetcher *fetcher)
 {
 	struct lg_sender *sender = fetcher->base.sender;
@@ -252,7 +257,7 @@ static void run(struct fetcher *fetcher)
 	int64_t end = start + (int64_t)(fetcher->opts->rate.seconds * 1e9);
 
 	while ((at = lg_schedule_next(&fetcher->schedule)) >= 0) {
-		await_turn(fetcher, start + at, paced ? LG_PACED_BACKLOG : 1);
+		await_turn(fetcher, start + at);
 		if (!goes_on(fetcher) || (!paced && fetcher->opts->rate.seconds > 0 && lg_now() >= end))
 			break;
 		if (!lg_sender_offer(sender, paced ? start + at : lg_now()))
