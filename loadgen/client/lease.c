@@ -17,8 +17,13 @@ struct call {
 static int begin_call(struct call *call, const struct lg_lease *lease, struct kt_err *err)
 {
 	kw_arena_init(&call->arena, 0);
-	return kc_cluster_open(lease->spec.bootstrap, LG_CLIENT_ID, lease->spec.login, kc_now_ms() + CALL_MS,
-			       &call->cluster, err);
+	return kc_cluster_new(lease->spec.bootstrap, LG_CLIENT_ID, lease->spec.login, &call->cluster, err);
+}
+
+/* Also connects, so it fails at once if the cluster is down. A request would wait for a restart instead. */
+static int open_call(struct call *call, const struct lg_lease *lease, struct kt_err *err)
+{
+	return begin_call(call, lease, err) ? err->code : kc_cluster_refresh(call->cluster, kc_now_ms() + CALL_MS, err);
 }
 
 static void end_call(struct call *call)
@@ -36,7 +41,7 @@ static bool create_topic(void *arg, const char *name)
 				 .configs = lease->spec.configs};
 	struct kt_err err = {0};
 	struct call call;
-	bool existed, is_sent = begin_call(&call, lease, &err) == 0;
+	bool existed, is_sent = open_call(&call, lease, &err) == 0;
 
 	if (is_sent)
 		lg_cluster_send_creation(call.cluster, &topic, &existed, &call.arena, &err);
@@ -99,7 +104,7 @@ int lg_lease_take(struct lg_lease *lease, struct lg_lease_spec spec, struct kt_e
 	lease->spec = spec;
 	kc_load_prefix(lease->prefix, spec.base ? spec.base : "");
 	kc_lease_take(&lease->lease, spec.program, spec.bootstrap);
-	bool is_located = begin_call(&call, lease, &(struct kt_err){0}) == 0;
+	bool is_located = open_call(&call, lease, &(struct kt_err){0}) == 0;
 
 	if (is_located)
 		locate(lease, call.cluster);
