@@ -86,9 +86,16 @@ static struct lg_link *end_turn(struct lg_peer *peer)
 /* A failed renewal closes the link, which has nothing in flight. */
 static bool renew_session(struct lg_link *link)
 {
-	if (link->in_flight.n == 0 && kc_reauth_due(link->conn) &&
-	    kc_log_in(link->conn, kc_now_ms() + LG_REQUEST_TIMEOUT_MS, &(struct kt_err){0}))
-		lg_link_close(link);
+	enum { RENEWAL_MS = 10000 };
+
+	if (link->in_flight.n > 0 || !kc_reauth_due(link->conn))
+		return true;
+	struct kt_err why = {0};
+
+	if (kc_log_in(link->conn, kc_now_ms() + RENEWAL_MS, &why)) {
+		link->peer->pool->renewal_failure = why;
+		lg_link_fail(link);
+	}
 	return link->conn;
 }
 

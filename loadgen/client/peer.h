@@ -22,6 +22,7 @@ struct lg_link {
 
 /* What all peers share. */
 struct lg_pool {
+	struct kt_err renewal_failure; /* of a SASL session, until the sender has reported it */
 	const struct kc_login *login;
 	int epoll;
 	int depth;	       /* requests in flight on one link */

@@ -261,7 +261,12 @@ bool lg_sender_offer(struct lg_sender *sender, int64_t intended)
 	sender->window->requests++;
 	sender->waiting++;
 	dispatch(sender, exchange);
-	return sender->waiting == waiting;
+	if (sender->waiting == waiting)
+		return true;
+	/* A feed that is far behind its schedule offers no further request until the overdue ones are gone. */
+	if (sender->window->rate > 0)
+		lg_sender_expire(sender, find_peer(sender, exchange->node), lg_now());
+	return false;
 }
 
 bool lg_sender_reach(struct lg_sender *sender, int32_t node)
@@ -327,6 +332,8 @@ static void reroute(struct lg_sender *sender)
 	sender->epoch = sender->feed->epoch;
 	sender->must_reroute = false;
 	add_peers(sender, sender->feed, sender->err);
+	/* Their outage must be known before the new leader's first response ends it. */
+	lg_sender_report_deposed(sender, lg_now());
 	for (size_t i = 0; i < sender->npeers; i++)
 		merge_queues(&all, &sender->peers[i]->waiting);
 	merge_queues(&all, &sender->unrouted);
@@ -370,6 +377,10 @@ int64_t lg_sender_attend(struct lg_sender *sender, int64_t now)
 	int waiting = sender->waiting, pending = waiting + sender->in_flight;
 	int64_t next = ops->tick && ops->tick(sender->feed, now) ? now + LG_MS : INT64_MAX;
 
+	if (sender->pool.renewal_failure.code) {
+		report_loss(sender, false, &sender->pool.renewal_failure);
+		kt_err_init(&sender->pool.renewal_failure);
+	}
 	if (sender->must_reroute || sender->epoch != sender->feed->epoch) {
 		reroute(sender);
 		next = 0;
@@ -421,13 +432,15 @@ void lg_sender_linger(struct lg_sender *sender)
 {
 	int64_t end = lg_now() + KC_HURRY_GRACE_MS * LG_MS;
 
+	if (lg_stopped())
+		lg_sender_withdraw(sender, false);
 	while (lg_stopped() && !sender->err->code && sender->in_flight > 0 && lg_now() < end)
 		lg_sender_poll(sender, end);
 }
 
+/* The oldest requests come first, because an outage begins with the first one that is given up. */
 void lg_sender_end(struct lg_sender *sender)
 {
-	lg_sender_withdraw(sender, false);
 	for (size_t i = 0; i < sender->npeers; i++) {
 		struct lg_peer *peer = sender->peers[i];
 
@@ -438,6 +451,7 @@ void lg_sender_end(struct lg_sender *sender)
 			give_up_all(sender, &peer->links[k].in_flight, NULL);
 		}
 	}
+	lg_sender_withdraw(sender, false);
 	sender->window->wall = lg_now() - sender->window->began;
 }
 

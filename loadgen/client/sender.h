@@ -81,7 +81,7 @@ void lg_sender_flush(struct lg_sender *sender);
 void lg_sender_poll(struct lg_sender *sender, int64_t until);
 /* Gives up the requests that are waiting, or only those of them that are not blocked. */
 void lg_sender_withdraw(struct lg_sender *sender, bool keeps_blocked);
-/* After a signal, waits a moment for the responses in flight. */
+/* After a signal, gives up the requests that are waiting, and waits a moment for the responses in flight. */
 void lg_sender_linger(struct lg_sender *sender);
 /* Gives up the requests that are waiting or in flight. */
 void lg_sender_end(struct lg_sender *sender);

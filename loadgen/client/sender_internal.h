@@ -45,6 +45,10 @@ void lg_sender_resume(struct lg_sender *sender);
 
 /* Finds the silent brokers, and gives up the requests that are overdue. All that arrived before `now` has been read. */
 void lg_sender_review(struct lg_sender *sender, int64_t now);
+/* Gives up the overdue requests that wait for the peer, or with NULL for a route. */
+void lg_sender_expire(struct lg_sender *sender, struct lg_peer *peer, int64_t now);
+/* Tells the feed of the requests in flight to silent brokers that have lost their role. */
+void lg_sender_report_deposed(const struct lg_sender *sender, int64_t now);
 
 /* ---- loop.c ---- */
 

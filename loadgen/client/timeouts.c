@@ -29,9 +29,8 @@ static void fail_unsent(const struct lg_peer *peer, struct kt_err *why)
 		LG_REQUEST_TIMEOUT_MS / 1000, is_busy ? "its broker was busy with earlier ones" : cause);
 }
 
-/* Without a peer, these are the requests without a route. Without a rate, a request was never due, so it waits for as
- * long as its broker serves earlier ones. */
-static void expire(struct lg_sender *sender, struct lg_peer *peer, int64_t now)
+/* Without a rate, a request was never due, so it waits for as long as its broker serves earlier ones. */
+void lg_sender_expire(struct lg_sender *sender, struct lg_peer *peer, int64_t now)
 {
 	struct lg_exchange_queue *queue = peer ? &peer->waiting : &sender->unrouted;
 	bool is_blocked = !peer || lg_peer_is_blocked(peer);
@@ -68,12 +67,25 @@ static bool is_deposed(const struct lg_sender *sender, const struct lg_link *lin
 	return has_moved;
 }
 
+static int64_t silence_of(const struct lg_link *link, int64_t now)
+{
+	return link->in_flight.first ? now - link->heard_at - link->in_flight.first->wait_ms * LG_MS : 0;
+}
+
+void lg_sender_report_deposed(const struct lg_sender *sender, int64_t now)
+{
+	for (size_t i = 0; i < sender->npeers; i++)
+		for (int k = 0; k < sender->peers[i]->nlinks; k++)
+			if (silence_of(&sender->peers[i]->links[k], now) > SILENCE)
+				is_deposed(sender, &sender->peers[i]->links[k]);
+}
+
 /* Returns for how long the link has been silent, or 0 if its response is not overdue. */
 static int64_t review_link(struct lg_sender *sender, struct lg_link *link, const struct lg_patience *patience,
 			   int64_t now)
 {
 	const struct lg_exchange *first = link->in_flight.first;
-	int64_t silence = first ? now - link->heard_at - first->wait_ms * LG_MS : 0, unexcused;
+	int64_t silence = silence_of(link, now), unexcused;
 	struct kt_err why;
 	bool has_moved;
 
@@ -113,7 +125,7 @@ static void review_peer(struct lg_sender *sender, struct lg_peer *peer, const st
 	/* A dialer shows the same as a probe. */
 	lg_peer_probe(peer, now,
 		      is_silent && patience->drops_ignored && peer->nopen > 0 && !peer->dialer ? silence : 0);
-	expire(sender, peer, now);
+	lg_sender_expire(sender, peer, now);
 	if (sender->feed->ops->suspect && (is_silent || (peer->is_down && peer->waiting.n > 0)))
 		sender->feed->ops->suspect(sender->feed, peer->node.id);
 }
@@ -125,7 +137,7 @@ void lg_sender_review(struct lg_sender *sender, int64_t now)
 	if (sender->feed->ops->adjust_patience)
 		sender->feed->ops->adjust_patience(sender->feed, &patience);
 	sender->oldest = now;
-	expire(sender, NULL, now);
+	lg_sender_expire(sender, NULL, now);
 	for (size_t i = 0; i < sender->npeers; i++)
 		review_peer(sender, sender->peers[i], &patience, now);
 }

@@ -1,5 +1,8 @@
 #include "loadgen/client/topic_feed.h"
 
+#include <stdlib.h>
+
+#include "lib/client/silence.h"
 #include "lib/wire/errors.h"
 #include "loadgen/workload/clock.h"
 
@@ -23,7 +26,25 @@ int32_t lg_topic_feed_route(struct lg_feed *feed, const struct lg_exchange *exch
 
 void lg_topic_feed_heed(struct lg_topic_feed *base, int32_t partition, int32_t node, int code)
 {
+	bool was_leader = base->roles.leaders[partition] == node;
+
 	base->feed.epoch += lg_roles_heed(&base->roles, &base->roles.leaders[partition], node, code);
+	if (!was_leader || base->roles.leaders[partition] == node)
+		return;
+	base->doubted[partition] = node;
+	base->doubted_at = base->doubted_at ? base->doubted_at : lg_now();
+}
+
+/* An error need not mean that the leader has changed. Unless a lookup has decided, it gets the requests again. */
+static void end_doubts(struct lg_topic_feed *base, bool is_decided)
+{
+	for (int32_t partition = 0; partition < base->roles.npartitions; partition++) {
+		if (!is_decided && base->roles.leaders[partition] < 0)
+			base->roles.leaders[partition] = base->doubted[partition];
+		base->doubted[partition] = -1;
+	}
+	base->doubted_at = 0;
+	base->feed.epoch++;
 }
 
 /* A broker that refuses or closes the first connection may be restarting. */
@@ -103,8 +124,10 @@ static bool follow_leaders(struct lg_topic_feed *base, int64_t now)
 	base->nleaders = count_leaders(&base->roles);
 	base->has_had_several |= base->roles.nbrokers > 1;
 	kt_err_init(&why);
-	if (check_lookup(base, &why) == 0)
+	if (check_lookup(base, &why) == 0) {
+		end_doubts(base, true);
 		return true;
+	}
 	base->roles.is_stale = true;
 	if (!base->sender || why.code == KT_ENOMEM)
 		kt_fail(&base->fatal, why.code, "%s", why.text);
@@ -118,6 +141,8 @@ bool lg_topic_feed_tick(struct lg_feed *feed, int64_t now)
 	struct lg_topic_feed *base = base_of(feed);
 
 	follow_leaders(base, now);
+	if (base->doubted_at && now - base->doubted_at > KC_SILENCE_MS * LG_MS)
+		end_doubts(base, false);
 	return base->roles.is_stale || base->roles.is_looking;
 }
 
@@ -133,6 +158,10 @@ int lg_topic_feed_init(struct lg_topic_feed *base, const struct lg_topic_spec *s
 	base->roles.topics = &base->topic;
 	base->roles.ntopics = 1;
 	base->roles.npartitions = spec->npartitions;
+	base->doubted = calloc((size_t)spec->npartitions, sizeof *base->doubted);
+	if (!base->doubted)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	end_doubts(base, true);
 	return lg_roles_init(&base->roles, spec->bootstrap, spec->login, err);
 }
 
@@ -184,4 +213,5 @@ void lg_topic_feed_fini(struct lg_topic_feed *base)
 {
 	lg_topic_feed_stop(base);
 	lg_roles_fini(&base->roles);
+	free(base->doubted);
 }

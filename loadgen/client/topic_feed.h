@@ -32,7 +32,9 @@ struct lg_topic_feed {
 	struct lg_topic_spec spec;
 	int16_t oldest[LG_APIS];
 	struct lg_window window;
-	int nleaders;			   /* brokers that led a partition at the last lookup */
+	int32_t *doubted;   /* by partition: the leader that has returned an error since the last lookup, or -1 */
+	int64_t doubted_at; /* the first of them did; 0 if there is none */
+	int nleaders;	    /* brokers that led a partition at the last lookup */
 	bool is_starting, has_had_several; /* brokers */
 };
 

@@ -519,7 +519,6 @@ static void run_load(struct wire *wire)
 /* After the user stopped the run: a short while for what is in flight. */
 static void wind_down(struct wire *wire)
 {
-	lg_sender_withdraw(wire->base.sender, false);
 	lg_sender_linger(wire->base.sender);
 	settle_acked(wire);
 	lg_topic_feed_stop(&wire->base);

@@ -185,10 +185,10 @@ static void fail(struct lg_feed *feed, struct lg_exchange *exchange, const struc
 		fetcher_of(feed)->trouble = *cause;
 }
 
-/* The loss of an open connection is trouble only for a request on it. */
+/* The loss of an open connection is trouble only for a request on it, or if the broker has sent what it must not. */
 static void lose(struct lg_feed *feed, bool was_open, const struct kt_err *cause)
 {
-	if (!was_open)
+	if (!was_open || cause->code == KT_ECORRUPT)
 		fetcher_of(feed)->trouble = *cause;
 }
 

@@ -265,7 +265,6 @@ static void run(struct fetcher *fetcher)
 	}
 	while (goes_on(fetcher) && lg_sender_backlog(sender).waiting + lg_sender_backlog(sender).in_flight > 0)
 		lg_sender_poll(sender, INT64_MAX);
-	lg_sender_withdraw(sender, false);
 	lg_sender_linger(sender);
 }
 

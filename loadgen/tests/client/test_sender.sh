@@ -17,6 +17,7 @@ ends() {
 }
 move() { curl -fsS "$control/v1/events" -d "{\"moveLeader\": {\"topic\": \"t\", \"partition\": $1, \"node\": $2}}"; }
 has_records() { control_holds "partitions/t/$1" ".logEndOffset == $2"; }
+add_rule() { curl -fsS -X PUT "$control/v1/rules/$1" -d "$2" >/dev/null; }
 hold() { echo "{\"match\": {\"api\": \"$1\", \"node\": 2}, \"action\": {\"hold\": true}}"; }
 
 # ---- a node that holds its requests ----
@@ -51,10 +52,34 @@ rules
 ends 'the load with a new leader ends'
 holds "$result" '.violations == 0 and (.phases[0] | .records.acked >= 599 and .total.reordered == 0)'
 
+# No request has to wait, but those in flight are an outage. A lookup shows that it has lasted 0.4 s.
+move 0 2 >/dev/null
+end=$(curl -fsS "$control/v1/partitions/t/0" | jq .logEndOffset)
+rules "$(hold Produce)"
+launch produce -t t -e wire --batch 1 --in-flight 10000 -r 30 -d 3600 --allow-errors retriable --no-verify
+await 'a slow load is held' has_hits 1 1
+add_rule lookup '{"match": {"api": "Metadata"}, "action": {"delay": 1}}'
+await 'it finds the leader silent' has_hits lookup 1
+move 0 1 >/dev/null
+await 'the new leader gets records' control_holds partitions/t/0 ".logEndOffset > $end"
+rules
+kill "$run"
+ends 'the slow load ends'
+holds "$result" '.phases[0].unavailableSeconds > 0.4'
+
+# Without a new leader, the old one gets the requests again.
+rules '{"match": {"api": "Produce", "times": 1}, "action": {"hold": true}}'
+launch produce -t t -e wire --batch 1 --in-flight 1 -n 60 --allow-errors retriable --no-verify
+await 'a request is held' has_hits 1 1
+id=$(curl -fsS "$control/v1/requests?held=1" | jq '.[0].id')
+add_rule lookup '{"match": {"api": "Metadata"}, "action": {"close": true}}'
+curl -fsS "$control/v1/release" -d "{\"id\": $id, \"action\": {\"error\": \"KAFKA_STORAGE_ERROR\"}}" >/dev/null
+ends 'a load without lookups ends'
+holds "$result" '.phases[0].records.acked == 59'
+
 # ---- a broker that is back, but ignores its old connections ----
 
 # Deleting a rule would close the connections that it has silenced, so these rules expire instead.
-add_rule() { curl -fsS -X PUT "$control/v1/rules/$1" -d "$2" >/dev/null; }
 ignore() { add_rule "$1" "{\"match\": {\"api\": \"$1\", \"times\": $2}, \"action\": {\"blackHole\": true}}"; }
 await_produce() {
 	add_rule "$1" '{"match": {"api": "Produce", "times": 1}, "action": {"delay": 1}}'
