@@ -92,7 +92,7 @@ check 'a rarer one gets only the note' test "$(grep -c 'no latency was measured'
 
 echo '{"topics": 2, "producers": [{"share": 1, "topics": 2}]}' >"$dir/own.json"
 expect 0 'a sweep with a workload file' cost --workload "$dir/own.json" --observer Dose --option Dose.shape=sleep \
-	--option Dose.us=1000 --rate 200,50000 --connections 1
+	--option Dose.us=1000 --rate 200,50000 --connections 1 --max-growth 100000
 says '^  B saturates at'
 holds "$result" '.sweep.rates | map(.rate) == [200, 50000] and .[1].b.saturated and .[1].b.throughput < 1000'
 holds "$result" '.apis | keys == ["Produce"]'
