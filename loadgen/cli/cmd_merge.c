@@ -14,7 +14,7 @@
 #include "loadgen/run/merge.h"
 #include "loadgen/run/print.h"
 #include "loadgen/run/report.h"
-#include "loadgen/run/workloads.h"
+#include "loadgen/run/workload_print.h"
 
 static const char *out;
 

@@ -69,6 +69,7 @@ struct lg_load {
 	struct lg_outcomes outcomes;
 	struct lg_counters counters;
 	_Atomic int64_t responses;   /* to a workload's requests */
+	_Atomic int64_t lag;         /* records that a workload's groups have yet to read */
 	_Atomic int64_t pending_since;   /* a workload's requests that were due earlier are settled */
 	int64_t wrong_commits;     /* partitions of a workload whose groups lack the committed offset */
 	char wrong_commit[400];    /* the first of them, in words */

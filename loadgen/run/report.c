@@ -9,6 +9,7 @@
 #include "loadgen/run/histories.h"
 #include "loadgen/run/members.h"
 #include "loadgen/run/print.h"
+#include "loadgen/run/workload_print.h"
 #include "loadgen/run/workloads.h"
 
 #define UNBATCHED_BELOW 1.5   /* records per request */

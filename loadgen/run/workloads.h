@@ -23,7 +23,5 @@ void lg_run_workload_free(struct lg_run_workload *workload);
 
 /* The member "workload" of a phase's result. */
 json_t *lg_workload_json(const struct lg_run_phase *phase);
-/* Prints the table of APIs of a phase's result, if it has a workload. */
-void lg_workload_print(const json_t *phase, FILE *out);
 
 #endif

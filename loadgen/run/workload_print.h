@@ -1,0 +1,11 @@
+/* The tables of a workload's result in the terminal. */
+#ifndef KASSAY_LOADGEN_RUN_WORKLOAD_PRINT_H
+#define KASSAY_LOADGEN_RUN_WORKLOAD_PRINT_H
+
+#include <jansson.h>
+#include <stdio.h>
+
+/* Prints nothing for a phase without a workload. */
+void lg_workload_print(const json_t *phase, FILE *out);
+
+#endif
