@@ -12,7 +12,7 @@
 
 #define PROGRAM "conformance cleanup"
 
-enum { REMOVAL_POLL_MS = 200, STALE_SECONDS = 3600 };
+enum { REMOVAL_POLL_MS = 200, STALE_SECONDS = 3600, MAX_PASSES = 5 };
 
 static struct {
 	const char *bootstrap, *profile, *data;
@@ -59,6 +59,7 @@ static const struct kt_cli cli = {
 struct cleanup {
 	const struct cf_target *target;
 	struct kc_leases leases;
+	json_t *seen[CF_LEFTOVER_KINDS]; /* in earlier passes */
 	size_t found, failed, kept;
 	struct kt_err acls_unlisted; /* no failure, because only runs with --grant-acls create ACLs */
 };
@@ -163,9 +164,11 @@ static void remove_all(struct cleanup *cleanup, enum cf_leftover kind)
 	size_t before_leases = 0, i;
 
 	json_array_foreach (all, i, name)
-		if (!is_kept(cleanup, cf_leftover_text(name, text, sizeof text)))
+		if (!cf_contains(cleanup->seen[kind], name) &&
+		    !is_kept(cleanup, cf_leftover_text(name, text, sizeof text)))
 			json_array_insert(
 				names, kc_lease_name_of(text, &lease) ? json_array_size(names) : before_leases++, name);
+	json_array_extend(cleanup->seen[kind], all);
 	json_decref(all);
 	/* A lease stays while anything is left, to show the next cleanup that its run is dead. */
 	json_array_foreach (names, i, name)
@@ -268,6 +271,23 @@ static void print_unlisted(const struct cf_target *target, const char *resources
 		printf("; %s were not checked, because the broker lacks %s", resources, kw_api_name(listing_api));
 }
 
+/* A busy broker may apply a dead run's last requests only now. They show once the later deletions do. */
+static void remove_in_passes(struct cleanup *cleanup)
+{
+	size_t found;
+	int passes = 0;
+
+	for (enum cf_leftover kind = 0; kind < CF_LEFTOVER_KINDS; kind++)
+		cleanup->seen[kind] = json_array();
+	do {
+		found = cleanup->found;
+		for (enum cf_leftover kind = 0; kind < CF_LEFTOVER_KINDS; kind++)
+			remove_all(cleanup, kind);
+	} while (cleanup->found > found && !cleanup->failed && !given.dry_run && ++passes < MAX_PASSES);
+	for (enum cf_leftover kind = 0; kind < CF_LEFTOVER_KINDS; kind++)
+		json_decref(cleanup->seen[kind]);
+}
+
 static int clean(const struct cf_target *target)
 {
 	json_t *topics = cf_topics_list(target);
@@ -275,8 +295,7 @@ static int clean(const struct cf_target *target)
 
 	json_decref(topics);
 	remove_acls(&cleanup);
-	for (enum cf_leftover kind = 0; kind < CF_LEFTOVER_KINDS; kind++)
-		remove_all(&cleanup, kind);
+	remove_in_passes(&cleanup);
 	revert_journals(&cleanup);
 	printf("leftovers with prefix \"%s\": %zu found", target->profile->topicPrefix, cleanup.found);
 	if (cleanup.failed)
