@@ -11,7 +11,7 @@
 #define PATIENCE (10 * LG_SECOND)
 
 struct search {
-	const struct lg_plan *plan;
+	struct lg_scanner *scanner;
 	const char *topic;
 	struct lg_streams *streams;
 	struct kc_cluster *cluster;
@@ -75,24 +75,24 @@ static void skip_damaged(void *arg, int64_t offset, const char *why)
 static void read_range(struct search *search, const struct lg_gap_range *range, struct kt_err *err)
 {
 	struct lg_scan scan = {
-		.plan = search->plan,
 		.topic = topic_name(search, range->topic, err),
 		.partition = range->partition,
 		.from = range->first,
 		.until = range->last,
-		.patience = PATIENCE,
 		.committed = true,
 		.cursor = {.arg = search, .record = skip_record, .aborted = on_aborted, .damaged = skip_damaged},
 	};
 
 	search->range = range;
 	if (scan.topic)
-		lg_scan(&scan, &search->cluster, err);
+		lg_scanner_read(search->scanner, &scan, 1);
+	if (scan.failure.code)
+		*err = scan.failure;
 }
 
 int lg_find_aborts(const struct lg_plan *plan, const char *topic, struct lg_streams *streams, struct kt_err *err)
 {
-	struct search search = {.plan = plan, .topic = topic, .streams = streams};
+	struct search search = {.topic = topic, .streams = streams};
 	struct lg_gap_range *ranges;
 	size_t n;
 
@@ -100,8 +100,10 @@ int lg_find_aborts(const struct lg_plan *plan, const char *topic, struct lg_stre
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	kw_arena_init(&search.arena, 0);
 	kc_cluster_new(lg_plan_brokers(plan), LG_CLIENT_ID, &plan->login, &search.cluster, err);
+	search.scanner = lg_scanner_new(plan, PATIENCE, err);
 	for (size_t i = 0; i < n && !err->code && !lg_stopped(); i++)
 		read_range(&search, &ranges[i], err);
+	lg_scanner_free(search.scanner);
 	kc_cluster_free(search.cluster);
 	kw_arena_fini(&search.arena);
 	free(ranges);

@@ -22,6 +22,8 @@ struct verifier {
 	const struct lg_run_topic *topic;
 	uint32_t topic_id;
 	struct lg_log_check *log;
+	const struct lg_reader_partition *live;
+	struct lg_scan *scan;
 	int32_t slot; /* the partition in the ledgers */
 	bool keeps_keys;
 	struct lg_key_offsets keys;
@@ -164,20 +166,28 @@ static bool is_superseded(const struct verifier *verifier, int64_t sequence, int
 	struct lg_draft draft;
 
 	lg_load_stamp(load, verifier->slot, sequence, 0, &draft.stamp);
-	lg_draft_key(&draft, &load->phase->shape, lg_spread(&load->phase->shape, load->topic_partitions));
+	lg_draft_key(&draft, &load->phase->shape, lg_spread(&load->phase->shape, verifier->topic->npartitions));
 	return lg_key_offsets_get(&verifier->keys, draft.key) > MAX(offset, -1);
 }
 
+/* Partitions end in any order, so this keeps the ranges ordered by phase and partition, and drops the last one. */
 static void add_lost(struct lg_run *run, const struct lg_lost_range *one)
 {
-	struct lg_lost_range *last = run->nlost > 0 ? &run->lost[run->nlost - 1] : NULL;
+	struct lg_lost_range *at = run->lost + run->nlost, *last;
 
+	while (at > run->lost &&
+	       (at[-1].phase != one->phase ? at[-1].phase > one->phase : at[-1].partition > one->partition))
+		at--;
+	last = at > run->lost ? at - 1 : NULL;
 	if (last && last->phase == one->phase && last->partition == one->partition &&
 	    last->sequence + last->count == one->sequence &&
-	    one->offset == (last->offset == LG_NO_OFFSET ? LG_NO_OFFSET : last->offset + last->count))
+	    one->offset == (last->offset == LG_NO_OFFSET ? LG_NO_OFFSET : last->offset + last->count)) {
 		last->count++;
-	else if (run->nlost < LG_LOST_RANGES)
-		run->lost[run->nlost++] = *one;
+	} else if (at < run->lost + LG_LOST_RANGES) {
+		run->nlost = MIN(run->nlost + 1, LG_LOST_RANGES);
+		memmove(at + 1, at, (size_t)(run->lost + run->nlost - 1 - at) * sizeof *at);
+		*at = *one;
+	}
 }
 
 /* An upper bound on a record's age in ms, with a second for the difference between clocks. Its timestamp is its
@@ -216,15 +226,15 @@ static enum lg_absence explain(void *arg, int64_t sequence, const struct lg_exte
 	return LG_LOST;
 }
 
-static void explain_missing(struct verifier *verifier, const struct lg_scan *scan)
+/* Doubts the removal of records that the topic's configs do not explain. */
+static void check_removals(const struct verifier *verifier)
 {
+	const struct lg_scan *scan = verifier->scan;
 	const struct lg_cleanup *cleanup = &verifier->topic->cleanup;
 	const struct lg_log_check *log = verifier->log;
 	struct lg_run *run = verifier->run;
 	int64_t log_bytes = scan->cursor.bytes;
 
-	while ((verifier->load = next_load(verifier, verifier->load)))
-		lg_ledger_explain(verifier->load->ledger, verifier->slot, explain, verifier);
 	/* Retention may have measured the remaining offsets before they were compacted. */
 	if (cleanup->compacts && scan->cursor.records > 0)
 		log_bytes = log_bytes / scan->cursor.records * MIN(log->log_end - log->log_start, INT32_MAX);
@@ -243,43 +253,43 @@ static void explain_missing(struct verifier *verifier, const struct lg_scan *sca
 
 /* ---- the run ---- */
 
-static bool verify_partition(struct verifier *verifier, const struct lg_reader_partition *live,
-			     struct kc_cluster **cluster)
+/* Explains the missing records at once, so that only the partitions that are being read keep their keys in memory. */
+static void on_ended(void *arg)
 {
+	struct verifier *verifier = arg;
 	struct lg_log_check *log = verifier->log;
-	struct lg_run *run = verifier->run;
-	struct lg_scan scan = {
-		.plan = run->plan,
+
+	log->complete = !verifier->scan->failure.code;
+	log->missing = verifier->scan->missing;
+	log->log_start = verifier->scan->log_start;
+	log->log_end = verifier->scan->cursor.log_end;
+	while (log->complete && (verifier->load = next_load(verifier, verifier->load)))
+		lg_ledger_explain(verifier->load->ledger, verifier->slot, explain, verifier);
+	lg_key_offsets_fini(&verifier->keys);
+}
+
+static int prepare_scan(struct verifier *verifier, struct kt_err *err)
+{
+	const struct lg_log_check *log = verifier->log;
+	struct lg_scan *scan = verifier->scan;
+
+	*scan = (struct lg_scan){
 		.topic = log->topic,
 		.partition = log->partition,
 		.from = log->known_end,
 		.grace = GRACE,
-		/* After one failure, the other partitions get no time to recover. */
-		.patience = run->verified ? (int64_t)(run->plan->verify_timeout * 1e9) : 0,
 		.follow = verifier->topic->cleanup.compacts,
 		.cursor = {.arg = verifier, .record = on_record, .damaged = on_damaged},
-		.missing = log->partition > 0 && log[-1].missing,
+		.ended = on_ended,
 	};
-	struct kt_err err = {0};
-
 	for (struct lg_load *load = NULL; (load = next_load(verifier, load));) {
-		lg_ledger_set_live_range(load->ledger, verifier->slot, live->begin, live->position);
-		scan.committed |= lg_phase_has_transactions(load->phase);
+		lg_ledger_set_live_range(load->ledger, verifier->slot, verifier->live->begin, verifier->live->position);
+		scan->committed |= lg_phase_has_transactions(load->phase);
 		if (load->phase->acks == 1)
-			scan.grace = MAX(scan.grace, load->last_acked + GRACE_ACKS_1 - lg_now());
+			scan->grace = MAX(scan->grace, load->last_acked + GRACE_ACKS_1 - lg_now());
 	}
 	verifier->keeps_keys = may_compact(verifier) && keys_may_repeat(verifier);
-	log->complete = check_acks(verifier, &scan, &err) == 0 && lg_scan(&scan, cluster, &err) == 0;
-	log->missing = log->complete && scan.missing;
-	log->log_start = scan.log_start;
-	log->log_end = scan.cursor.log_end;
-	if (log->complete)
-		explain_missing(verifier, &scan);
-	else
-		lg_run_doubt(run, "verification is incomplete: %s-%d cannot be read beyond offset %lld: %s", log->topic,
-			     (int)log->partition, (long long)scan.cursor.position, err.text);
-	lg_key_offsets_fini(&verifier->keys);
-	return log->complete;
+	return check_acks(verifier, scan, err);
 }
 
 /* The live reader ends first, so that all it saw was in the log before the final read. */
@@ -325,8 +335,9 @@ static void add_live_findings(struct lg_log_check *log, const struct lg_reader_p
 }
 
 /* A consumer that cannot read what is in the log is a finding too. Cleanup or truncation may have overtaken it. */
-static void check_live_end(const struct verifier *verifier, const struct lg_reader_partition *live)
+static void check_live_end(const struct verifier *verifier)
 {
+	const struct lg_reader_partition *live = verifier->live;
 	const struct lg_log_check *log = verifier->log;
 
 	if (live->position >= log->log_start && live->position < MIN(live->target, log->log_end))
@@ -335,10 +346,24 @@ static void check_live_end(const struct verifier *verifier, const struct lg_read
 			     live->trouble[0] ? live->trouble : "no more records arrived");
 }
 
-/* The checks that span the partitions of a topic, whose logs are the last ones. */
-static void finish_topic(struct lg_run *run, const struct lg_run_topic *topic)
+static void finish_partition(const struct verifier *verifier)
 {
-	const struct lg_log_check *logs = run->logs + run->nlogs - topic->npartitions;
+	struct lg_log_check *log = verifier->log;
+
+	verifier->run->verified &= log->complete;
+	if (log->complete)
+		check_removals(verifier);
+	else
+		lg_run_doubt(verifier->run, "verification is incomplete: %s-%d cannot be read beyond offset %lld: %s",
+			     log->topic, (int)log->partition, (long long)verifier->scan->cursor.position,
+			     verifier->scan->failure.text);
+	add_live_findings(log, verifier->live);
+	check_live_end(verifier);
+}
+
+/* The checks that span the partitions of a topic. */
+static void finish_topic(struct lg_run *run, const struct lg_run_topic *topic, const struct lg_log_check *logs)
+{
 	const struct verifier verifier = {.run = run, .topic = topic};
 	bool whole = !may_compact(&verifier);
 	struct lg_tally tally;
@@ -358,10 +383,47 @@ static void finish_topic(struct lg_run *run, const struct lg_run_topic *topic)
 	}
 }
 
-void lg_run_verify(struct lg_run *run)
+/* Sets up a log, a verifier and a scan for each partition, in the order of the topics. */
+static int prepare_scans(struct lg_run *run, struct verifier *verifiers, struct lg_scan *scans, struct kt_err *err)
 {
 	static const struct lg_reader_partition unread;
-	struct kc_cluster *cluster = NULL;
+
+	for (struct lg_run_topic *topic = run->topics; topic < run->topics + run->ntopics; topic++) {
+		lg_run_update_cleanup(run, topic);
+		for (int32_t p = 0; p < topic->npartitions; p++) {
+			size_t i = run->nlogs++;
+
+			run->logs[i] = (struct lg_log_check){
+				.topic = topic->name, .partition = p, .known_end = topic->before[p].end};
+			verifiers[i] = (struct verifier){.run = run,
+							 .topic = topic,
+							 .topic_id = lg_topic_id(topic->name),
+							 .log = &run->logs[i],
+							 .live = topic->owner ? &unread : lg_reader_at(run->reader, i),
+							 .scan = &scans[i],
+							 .slot = topic->first_slot + p};
+			prepare_scan(&verifiers[i], err);
+		}
+	}
+	return err->code;
+}
+
+static void finish_topics(struct lg_run *run, const struct verifier *verifiers)
+{
+	run->verified = true;
+	for (const struct verifier *verifier = verifiers; verifier < verifiers + run->nlogs; verifier++) {
+		finish_partition(verifier);
+		if (verifier->log->partition == verifier->topic->npartitions - 1)
+			finish_topic(run, verifier->topic, verifier->log - verifier->log->partition);
+	}
+}
+
+void lg_run_verify(struct lg_run *run)
+{
+	struct kt_err err = {0};
+	struct lg_scanner *scanner = lg_scanner_new(run->plan, (int64_t)(run->plan->verify_timeout * 1e9), &err);
+	struct verifier *verifiers;
+	struct lg_scan *scans;
 	size_t partitions = 1;
 
 	for (int t = 0; t < run->ntopics; t++)
@@ -369,30 +431,17 @@ void lg_run_verify(struct lg_run *run)
 	finish_live_reader(run);
 	run->verify_began = (double)(lg_now() - run->start) / 1e9;
 	run->logs = calloc(partitions, sizeof *run->logs);
-	run->verified = run->logs;
-	if (!run->logs)
-		lg_run_doubt(run, "verification is incomplete: out of memory");
-	for (int t = 0; t < run->ntopics && run->logs; t++) {
-		struct lg_run_topic *topic = &run->topics[t];
-
-		lg_run_update_cleanup(run, topic);
-		for (int32_t p = 0; p < topic->npartitions; p++) {
-			const struct lg_reader_partition *live =
-				topic->owner ? &unread : lg_reader_at(run->reader, run->nlogs);
-			struct lg_log_check *log = &run->logs[run->nlogs++];
-			struct verifier verifier = {.run = run,
-						    .topic = topic,
-						    .topic_id = lg_topic_id(topic->name),
-						    .log = log,
-						    .slot = topic->first_slot + p};
-
-			*log = (struct lg_log_check){
-				.topic = topic->name, .partition = p, .known_end = topic->before[p].end};
-			run->verified &= verify_partition(&verifier, live, &cluster);
-			add_live_findings(log, live);
-			check_live_end(&verifier, live);
-		}
-		finish_topic(run, topic);
+	verifiers = calloc(partitions, sizeof *verifiers);
+	scans = calloc(partitions, sizeof *scans);
+	if (!run->logs || !verifiers || !scans) {
+		kt_fail(&err, KT_ENOMEM, "out of memory");
+	} else if (prepare_scans(run, verifiers, scans, &err) == 0) {
+		lg_scanner_read(scanner, scans, run->nlogs);
+		finish_topics(run, verifiers);
 	}
-	kc_cluster_free(cluster);
+	if (err.code)
+		lg_run_doubt(run, "verification is incomplete: %s", err.text);
+	free(scans);
+	free(verifiers);
+	lg_scanner_free(scanner);
 }

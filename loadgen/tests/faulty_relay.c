@@ -15,7 +15,7 @@
 #include "lib/wire/batch.h"
 #include "lib/wire/errors.h"
 
-enum { LAST_VERSION_WITH_NAMES = 11, HEADERS_MAX = 8, EARLIEST = -2, FINAL_FETCH_BYTES = 1 << 20 };
+enum { LAST_VERSION_WITH_NAMES = 11, HEADERS_MAX = 8, EARLIEST = -2, FINAL_FETCH_BYTES = 8 << 20 };
 
 static int broker_port, relay_port;
 static const char *workload_fault;
@@ -264,23 +264,29 @@ static void change_fetch(struct session *session, const struct kw_FetchRequest *
 			 struct kw_FetchResponse *response)
 {
 	session->final = request->maxWaitMs == 0 && (!workload_fault || request->maxBytes <= FINAL_FETCH_BYTES);
-	for (int32_t i = 0; response->responses.n > 0 && i < response->responses.v->partitions.n; i++) {
-		select_fault(session, response->responses.v->topic);
-		change_fetched(session, &response->responses.v->partitions.v[i]);
+	for (int32_t t = 0; t < response->responses.n; t++) {
+		select_fault(session, response->responses.v[t].topic);
+		for (int32_t p = 0; p < response->responses.v[t].partitions.n; p++)
+			change_fetched(session, &response->responses.v[t].partitions.v[p]);
 	}
 }
 
 static void change_offsets(struct session *session, const struct kw_ListOffsetsRequest *request,
 			   struct kw_ListOffsetsResponse *response)
 {
-	const struct kw_ListOffsetsRequest_ListOffsetsPartition *wanted = request->topics.v->partitions.v;
-	int64_t *offset = &response->topics.v->partitions.v->offset;
+	for (int32_t t = 0; t < response->topics.n; t++) {
+		select_fault(session, response->topics.v[t].name);
+		for (int32_t p = 0; p < response->topics.v[t].partitions.n; p++) {
+			struct kw_ListOffsetsResponse_ListOffsetsPartitionResponse *listed =
+				&response->topics.v[t].partitions.v[p];
 
-	select_fault(session, response->topics.v->name);
-	if (is(session, "truncate"))
-		*offset = MIN(*offset, session->first);
-	if (is(session, "lose-head") && wanted->timestamp == EARLIEST && wanted->partitionIndex == 0)
-		*offset = session->first;
+			if (is(session, "truncate"))
+				listed->offset = MIN(listed->offset, session->first);
+			if (is(session, "lose-head") && request->topics.v->partitions.v->timestamp == EARLIEST &&
+			    listed->partitionIndex == 0)
+				listed->offset = session->first;
+		}
+	}
 }
 
 static void limit_versions(struct kw_ApiVersionsResponse *response)
