@@ -7,6 +7,7 @@
 #include "loadgen/engine/txn_producer.h"
 #include "loadgen/workload/clock.h"
 
+enum { SOURCE_HEADERS_MAX = LG_HEADERS_MAX + 1 + LG_ADDED_HEADERS_MAX }; /* with the stamp */
 enum { BATCH_BYTES = 512 << 10 };
 /* How long a request is repeated before the transaction is given up. The member sends no heartbeat meanwhile. */
 enum { RETRY_MS = 3000, BACKOFF_MS = 10 };
@@ -72,13 +73,13 @@ bool lg_copier_add(struct lg_member *member, int32_t partition, int64_t offset, 
 {
 	struct output *output = &member->copier->outputs[partition % member->group->ntarget];
 	struct kw_record copy = {.offsetDelta = output->count, .key = record->key, .value = record->value};
-	struct kw_header headers[LG_HEADERS_MAX + 2];
+	struct kw_header headers[SOURCE_HEADERS_MAX + 1];
 	uint8_t source[LG_COPY_SIZE];
 
 	kw_wr64(source + LG_COPY_TAG, lg_consumer_group_tag(member->group));
 	kw_wr32(source + LG_COPY_PARTITION, (uint32_t)partition);
 	kw_wr64(source + LG_COPY_OFFSET, (uint64_t)offset);
-	for (; copy.nheaders < record->nheaders && copy.nheaders <= LG_HEADERS_MAX; copy.nheaders++)
+	for (; copy.nheaders < record->nheaders && copy.nheaders < SOURCE_HEADERS_MAX; copy.nheaders++)
 		headers[copy.nheaders] = record->headers[copy.nheaders];
 	headers[copy.nheaders++] = (struct kw_header){kw_str(LG_COPY_HEADER), {source, sizeof source}};
 	copy.headers = headers;

@@ -99,18 +99,19 @@ static int on_copy(void *arg, int64_t offset, const struct kw_batch *batch, cons
 {
 	struct reading *reading = arg;
 	const struct check *check = reading->check;
-	const struct kw_header *header = record->nheaders > 0 ? &record->headers[record->nheaders - 1] : NULL;
+	const uint8_t *origin = lg_copy_source(record);
 	struct kw_record original = *record;
 	struct lg_received received = {.topic = check->group->load->topic, .record = &original};
 	int64_t source;
 
 	(void)batch;
-	if (!header || !kw_str_is(header->key, LG_COPY_HEADER) || header->value.n != LG_COPY_SIZE ||
-	    kw_rd64(header->value.p + LG_COPY_TAG) != lg_consumer_group_tag(check->group))
+	if (!origin || kw_rd64(origin + LG_COPY_TAG) != lg_consumer_group_tag(check->group))
 		return 0;
-	original.nheaders--;
-	received.partition = (int32_t)kw_rd32(header->value.p + LG_COPY_PARTITION);
-	source = (int64_t)kw_rd64(header->value.p + LG_COPY_OFFSET);
+	/* The source ends before the copy's header, which a proxy's may follow. */
+	while (original.headers[--original.nheaders].value.p != origin)
+		;
+	received.partition = (int32_t)kw_rd32(origin + LG_COPY_PARTITION);
+	source = (int64_t)kw_rd64(origin + LG_COPY_OFFSET);
 	if (received.partition < 0 || received.partition >= check->history->npartitions ||
 	    received.partition % check->group->ntarget != reading->partition ||
 	    !lg_offset_set_has(&check->history->partitions[received.partition].processed, source)) {

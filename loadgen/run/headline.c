@@ -139,6 +139,16 @@ static void report_codec(const json_t *result, const json_t *phase, FILE *out)
 				    "compression.type");
 }
 
+static void report_added_headers(const json_t *result, FILE *out)
+{
+	const char *name;
+	json_t *records;
+
+	json_object_foreach (json_object_get(json_object_get(result, "finalRead"), "addedHeaders"), name, records)
+		lg_printf(out, "; the header \"%s\" was added to %lld of the records", name,
+			  json_integer_value(records));
+}
+
 static void report_ok(const json_t *result, FILE *out)
 {
 	bool was_verified = json_object_get(result, "finalRead");
@@ -181,6 +191,7 @@ void lg_headline_put(json_t *result)
 		report_codec(result, phase, out);
 	}
 	report_consumer_quota(result, out);
+	report_added_headers(result, out);
 	fclose(out);
 	json_object_set_new(result, "headline", json_string(text));
 	free(text);

@@ -112,6 +112,7 @@ enum rule {
 	ANY,
 	PAIRWISE,  /* the elements of arrays */
 	RESPONSES, /* the rows of a table, by their error */
+	BY_KEY,	   /* an object whose members need not be the same for all workers */
 };
 
 /* Only what is no count needs an entry, so a new count is added up without one. */
@@ -149,6 +150,7 @@ static const struct {
 	{"copy", "errors", DROPPED},
 	{"longestPauseSeconds", NULL, GREATEST},
 	{"finalRead", "at", GREATEST},
+	{"finalRead", "addedHeaders", BY_KEY},
 };
 
 static enum rule rule_of(const char *parent, const char *name)
@@ -211,6 +213,19 @@ static void add_by_type(json_t *sum, const json_t *part, const char *name, struc
 		add_members(to, from, name, err);
 }
 
+static void add_by_key(json_t *sum, json_t *part, struct kt_err *err)
+{
+	const char *key;
+	json_t *value;
+
+	json_object_foreach (part, key, value) {
+		if (json_object_get(sum, key))
+			add_by_type(sum, part, key, err);
+		else
+			json_object_set_new(sum, key, json_deep_copy(value));
+	}
+}
+
 static void add_member(json_t *sum, const json_t *part, const char *name, enum rule rule, struct kt_err *err)
 {
 	json_t *to = json_object_get(sum, name), *from = json_object_get(part, name), *element;
@@ -238,6 +253,9 @@ static void add_member(json_t *sum, const json_t *part, const char *name, enum r
 	case RESPONSES:
 		json_array_foreach (from, i, element)
 			add_response(to, element, err);
+		break;
+	case BY_KEY:
+		add_by_key(to, from, err);
 		break;
 	}
 }

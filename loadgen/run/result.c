@@ -388,8 +388,8 @@ static json_t *final_read_json(const struct lg_run *run)
 		put_text(object, "damage", log->damage);
 		json_array_append_new(partitions, object);
 	}
-	return json_pack("{s:b, s:f, s:o}", "complete", run->verified, "at", run->verify_began, "partitions",
-			 partitions);
+	return json_pack("{s:b, s:f, s:o, s:o}", "complete", run->verified, "at", run->verify_began, "addedHeaders",
+			 lg_added_headers_json(&run->added_headers), "partitions", partitions);
 }
 
 /* ---- whole results ---- */

@@ -4,6 +4,7 @@
 
 #include "loadgen/client/cluster.h"
 #include "loadgen/client/lease.h"
+#include "loadgen/measure/added_headers.h"
 #include "loadgen/measure/load.h"
 #include "loadgen/engine/reader.h"
 #include "loadgen/run/steps.h"
@@ -82,6 +83,7 @@ struct lg_run {
 	double verify_began;         /* seconds after the start */
 	size_t nlogs;
 	struct lg_log_check *logs;   /* in the order of the topics */
+	struct lg_added_headers added_headers;   /* of the run's records in the final read */
 	int nlost;
 	struct lg_lost_range lost[LG_LOST_RANGES];   /* the first ones */
 	_Atomic int64_t steps_end;   /* ns of lg_now(); INT64_MAX while steps remain */

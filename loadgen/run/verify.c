@@ -147,6 +147,8 @@ static int on_record(void *arg, int64_t offset, const struct kw_batch *batch, co
 		load = load_of(verifier, stamp.producer);
 	if (load && (batch->attributes & KW_A_CODEC) != KW_NONE)
 		load->counters.stored_compressed++;
+	if (load && state == LG_PAYLOAD_INTACT)
+		lg_added_headers_count(&verifier->run->added_headers, record, &stamp);
 	if (state == LG_PAYLOAD_CORRUPT || (!load && verifier->topic->owner))
 		count_corrupt(verifier, load, offset, damage);
 	else if (load)

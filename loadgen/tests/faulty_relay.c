@@ -31,6 +31,7 @@ struct session {
 	struct kw_arena arena;
 	char fault[64];
 	int64_t first, count;
+	bool adds_headers;   /* besides the fault, because the topic's name ends with ".traced" */
 	int64_t produced;    /* Produce requests so far */
 	struct message held; /* of "reorder" */
 	bool final;	     /* the current Fetch belongs to the final read, which never waits and asks for little */
@@ -118,6 +119,7 @@ static void select_fault(struct session *session, struct kw_str topic)
 	if (workload_fault)
 		topic = kw_str(topic.s[topic.n - 1] == '1' ? workload_fault : "none.0.0");
 	snprintf(session->fault, sizeof session->fault, "%.*s", topic.n, topic.s);
+	session->adds_headers = strstr(session->fault, ".traced");
 	rest = session->fault + strcspn(session->fault, ".");
 	*rest = '\0';
 	session->first = strtoll(rest + 1, &rest, 10);
@@ -140,6 +142,14 @@ static void flip(struct session *session, struct kw_bytes *bytes, int32_t at)
 
 	copy[at] ^= 1;
 	bytes->p = copy;
+}
+
+/* As a tracing proxy does, before and after the record's own headers. */
+static void add_headers(struct kw_record *record, struct kw_header *headers)
+{
+	memmove(headers + 1, headers, (size_t)record->nheaders++ * sizeof *headers);
+	headers[0] = (struct kw_header){kw_str("via"), {(const uint8_t *)"relay", 5}};
+	headers[record->nheaders++] = (struct kw_header){kw_str("traceparent"), {NULL, -1}};
 }
 
 static void change_record(struct session *session, int64_t offset, struct kw_record *record, struct kw_header *headers)
@@ -196,6 +206,8 @@ static int copy_record(void *arg, int32_t index, const struct kw_record *origina
 	record.headers = headers;
 	record.offsetDelta = 0;
 	change_record(session, spec.baseOffset, &record, headers);
+	if (session->adds_headers)
+		add_headers(&record, headers);
 	if (hits(session, "append-time", spec.baseOffset))
 		spec.attributes |= KW_A_LOG_APPEND_TIME;
 	kw_batch_build(&spec, &record, 1, &session->records, NULL);

@@ -28,7 +28,7 @@
 #define LG_STAMP_SIZE 64
 /* Record header that carries a stamp (64 bytes, no body) when the value cannot. */
 #define LG_STAMP_HEADER KC_STAMP_HEADER
-/* Last header of a record that a run copied to another topic; see loadgen/group/copier.h. */
+/* Header of a record that a run copied to another topic; see loadgen/group/copier.h. */
 #define LG_COPY_HEADER KC_COPY_HEADER
 /* Its value, big-endian: the group's tag, and the partition and offset of the source. */
 enum { LG_COPY_TAG = 0, LG_COPY_PARTITION = 8, LG_COPY_OFFSET = 12, LG_COPY_SIZE = 20 };

@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "loadgen/workload/schedule.h"
 
@@ -123,17 +124,75 @@ void lg_draft_stamp_header(struct lg_draft *draft)
 	lg_draft_seal(draft);
 }
 
-/* The value of a copy's last header; NULL for another record. */
-static const uint8_t *copy_source(const struct kw_record *record)
+/* The last header with the name; NULL if there is none. */
+static const struct kw_header *find_header(const struct kw_header *headers, int32_t n, struct kw_str name)
 {
-	const struct kw_header *last = record->nheaders > 0 ? &record->headers[record->nheaders - 1] : NULL;
+	while (n-- > 0)
+		if (headers[n].key.n == name.n &&
+		    (name.n <= 0 || memcmp(headers[n].key.s, name.s, (size_t)name.n) == 0))
+			return &headers[n];
+	return NULL;
+}
 
-	return last && kw_str_is(last->key, LG_COPY_HEADER) && last->value.n == LG_COPY_SIZE ? last->value.p : NULL;
+const uint8_t *lg_copy_source(const struct kw_record *record)
+{
+	const struct kw_header *header = find_header(record->headers, record->nheaders, kw_str(LG_COPY_HEADER));
+
+	return header && header->value.n == LG_COPY_SIZE ? header->value.p : NULL;
+}
+
+/* Consecutive headers of a record. */
+struct header_range {
+	int32_t first, n;
+};
+
+static bool is_outside(struct header_range range, int32_t i)
+{
+	return i < range.first || i >= range.first + range.n;
+}
+
+/* Finds the headers that were sent: the longest range that gives the stamp's digest. False if there is none, or if a
+ * header outside it has the name of one inside, which changes the value that an application gets for that name. */
+static bool find_sent_headers(const struct kw_record *record, const struct lg_stamp *stamp, struct header_range *sent)
+{
+	const struct kw_header *headers = record->headers;
+	const struct kw_bytes *value =
+		find_header(headers, record->nheaders, kw_str(LG_STAMP_HEADER)) ? &record->value : NULL;
+
+	*sent = (struct header_range){0, record->nheaders};
+	if (!(stamp->flags & LG_STAMP_DIGEST))
+		return true;
+	while (stamp->digest != digest_of(record->key, sent->n > 0 ? headers + sent->first : NULL, sent->n, value)) {
+		if (sent->n == 0 || record->nheaders - sent->n > LG_ADDED_HEADERS_MAX)
+			return false;
+		if (++sent->first + sent->n > record->nheaders)
+			*sent = (struct header_range){0, sent->n - 1};
+	}
+	for (int32_t i = 0; i < record->nheaders; i++)
+		if (is_outside(*sent, i) && find_header(headers + sent->first, sent->n, headers[i].key))
+			return false;
+	return true;
+}
+
+void lg_record_each_added_header(const struct kw_record *record, const struct lg_stamp *stamp,
+				 void (*visit)(void *arg, struct kw_str name), void *arg)
+{
+	struct header_range sent;
+
+	if (record->nheaders == 0 || !find_sent_headers(record, stamp, &sent))
+		return;
+	for (int32_t i = 0; i < record->nheaders; i++) {
+		struct kw_str name = record->headers[i].key;
+
+		if (is_outside(sent, i) && !kw_str_is(name, LG_STAMP_HEADER) && !kw_str_is(name, LG_COPY_HEADER) &&
+		    !find_header(record->headers, i, name))
+			visit(arg, name);
+	}
 }
 
 int64_t lg_source_offset(const struct kw_record *record, int64_t offset)
 {
-	const uint8_t *source = copy_source(record);
+	const uint8_t *source = lg_copy_source(record);
 
 	return source ? (int64_t)kw_rd64(source + LG_COPY_OFFSET) : offset;
 }
@@ -144,14 +203,12 @@ static const char *contradiction(const struct lg_received *received, const struc
 				 bool is_mirrored)
 {
 	const struct kw_record *record = received->record;
-	const struct kw_bytes *value = in_header ? &record->value : NULL;
-	const uint8_t *source = copy_source(record);
+	const uint8_t *source = lg_copy_source(record);
 
 	if (source ? stamp->partition != (int32_t)kw_rd32(source + LG_COPY_PARTITION)
 		   : !is_mirrored && (stamp->topic != received->topic || stamp->partition != received->partition))
 		return "the record was found in a different partition than it was sent to";
-	if ((stamp->flags & LG_STAMP_DIGEST) &&
-	    stamp->digest != digest_of(record->key, record->headers, record->nheaders - (source ? 1 : 0), value))
+	if (!find_sent_headers(record, stamp, &(struct header_range){0}))
 		return in_header ? "the key, value or headers differ from what was sent" :
 				   "the key or headers differ from what was sent";
 	if ((stamp->flags & LG_STAMP_TIMESTAMP) && received->has_create_time && !source && !is_mirrored &&
@@ -169,7 +226,7 @@ enum lg_payload_state lg_record_check(const struct lg_received *received, uint64
 	const char *why;
 	size_t wrong;
 
-	if (run && copy_source(record))
+	if (run && lg_copy_source(record))
 		return LG_PAYLOAD_FOREIGN;
 	for (int32_t i = 0; i < record->nheaders; i++)
 		if (kw_str_is(record->headers[i].key, LG_STAMP_HEADER))

@@ -13,6 +13,8 @@ enum lg_key_mode {
 };
 
 enum { LG_HEADERS_MAX = 16, LG_RECORD_MAX = 64 << 20 };
+/* A record with more headers that loadgen has not sent is corrupt. */
+enum { LG_ADDED_HEADERS_MAX = 32 };
 
 struct lg_header_spec {
 	const char *name, *value;
@@ -81,9 +83,15 @@ enum { LG_DAMAGE_TEXT = 100 };
 
 /* Checks a record against its own stamp. If it is corrupt, damage describes how. With a non-zero run, an intact stamp
  * of another run makes the record foreign, and so is a copy. Otherwise a copy is checked as its source would be,
- * and any record of another topic counts as one. */
+ * and any record of another topic counts as one. A proxy may add headers of other names, before or after those that
+ * were sent. */
 enum lg_payload_state lg_record_check(const struct lg_received *received, uint64_t run, struct lg_stamp *stamp,
 				      char damage[LG_DAMAGE_TEXT]);
+/* Calls `visit` once for each name of a header that was added to an intact record. */
+void lg_record_each_added_header(const struct kw_record *record, const struct lg_stamp *stamp,
+				 void (*visit)(void *arg, struct kw_str name), void *arg);
+/* The value of a copy's LG_COPY_HEADER; NULL for another record. */
+const uint8_t *lg_copy_source(const struct kw_record *record);
 /* The offset of a copy's source; for any other record, its own `offset`. */
 int64_t lg_source_offset(const struct kw_record *record, int64_t offset);
 
