@@ -143,8 +143,8 @@ $(COMPARE): $(COMPARE).o $(OBJ)/lib/wire/tests/oracle.o $(LIB_A)
 check-schema: $(COMPARE)
 	@COMPARE=$(COMPARE) fixtures/scripts/check/check-schema.sh
 
-.PHONY: check-faults check-workload check-cluster check-families check-old-releases check-restarts check-turns check-settings check-proxy broker-matrix
-check-faults check-workload check-cluster check-families check-old-releases check-restarts check-turns check-settings check-proxy broker-matrix: all
+.PHONY: check-faults check-workload check-like-java check-cluster check-families check-old-releases check-restarts check-turns check-settings check-proxy broker-matrix
+check-faults check-workload check-like-java check-cluster check-families check-old-releases check-restarts check-turns check-settings check-proxy broker-matrix: all
 	@BUILD=$(BUILD) fixtures/scripts/check/$@.sh
 
 # The three proposals on Apache Kafka with the Java agent.

@@ -201,7 +201,8 @@ static int authenticate(struct kc_conn *conn, const struct kc_login *login, int6
 	/* The last quarter of the lifetime is left for requests in flight. */
 	if (x.lifetime_ms > 0 && login == conn->login) {
 		conn->session_ms = x.lifetime_ms;
-		conn->reauth_at = x.sent_at + x.lifetime_ms / 4 * 3;
+		/* Sessions that began together are renewed at different times, after 60 to 75 % of their life. */
+		conn->reauth_at = x.sent_at + (int64_t)((double)x.lifetime_ms * (0.75 - kc_fd(conn) % 16 / 100.0));
 	}
 	return 0;
 }

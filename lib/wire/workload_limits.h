@@ -7,9 +7,9 @@ enum {
 	KW_WORKLOAD_PARTITIONS = 20000, /* of all topics */
 	KW_WORKLOAD_CONNECTIONS = 10000,
 	KW_WORKLOAD_RATE = 100000000,
-	KW_WORKLOAD_CLASSES = 16,     /* of producers, and again of consumers */
+	KW_WORKLOAD_CLASSES = 50,     /* of topics, of producers and of consumers */
 	KW_WORKLOAD_CLIENTS = 100000, /* of a class of producers */
-	KW_WORKLOAD_GROUPS = 400,     /* with one for each client of `transactions` and `rebalances` */
+	KW_WORKLOAD_GROUPS = 5000,    /* with one for each client that rebalances, or commits in transactions */
 	KW_WORKLOAD_MEMBERS = 100,    /* of a group */
 	KW_WORKLOAD_RECORDS = 10000,  /* of a batch */
 	KW_WORKLOAD_VALUE_BYTES = 1 << 20,

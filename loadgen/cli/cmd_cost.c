@@ -70,10 +70,9 @@ static int read_rates(void *arg, const char *value, struct kt_err *err)
 		if (given.nrates == LG_RATES_MAX)
 			return kt_fail(err, KT_ELIMIT, "must list at most %d rates", LG_RATES_MAX);
 		snprintf(digits, sizeof digits, "%.*s", (int)n, value);
-		if (kt_parse_real(digits, 1, 1e7, rate, err))
+		if (lg_rate_parse(digits, 1, 1e7, rate, err))
 			return err->code;
-		if (given.nrates++ > 0 && *rate <= rate[-1])
-			return kt_fail(err, KT_ERANGE, "must list the rates in ascending order");
+		given.nrates++;
 		value += n;
 		if (!*value)
 			return 0;
@@ -115,12 +114,12 @@ static const struct kt_opt options[] = {
 	       "(default: one producer)"),
 	KT_CALL('r', "rate", "R[,R...]", read_rates, NULL,
 		"requests per second (default: the workload's rate, or else 2000, or less if the baseline cannot "
-		"sustain that). "
+		"sustain that); 2x doubles the workload's rate. "
 		"If several rates are listed, the verdict is based on the first, "
 		"and the report adds a table of the latency at each rate"),
 	KT_INT(0, "connections", "N", &given.connections, 1, KW_WORKLOAD_CONNECTIONS,
-	       "number of connections over which the requests are spread (default: 4, or the number that --workload "
-	       "sets)"),
+	       "number of connections over which the requests are spread (default 4); with --workload, a limit above "
+	       "which its clients share them"),
 	KT_INT(0, "rounds", "N", &given.rounds, LG_ROUNDS_MIN, LG_ROUNDS_MAX,
 	       "number of measurement rounds, each with three time windows: baseline (A), change (B) and baseline "
 	       "again (default 16). With --change, each start has N rounds of A and B (default 24)"),
@@ -236,14 +235,15 @@ static void take_load(struct lg_cost_spec *spec)
 	memcpy(spec->rates, given.rates, sizeof spec->rates);
 	spec->has_max_growth = given.max_growth >= 0;
 	spec->max_growth = given.max_growth;
-	if (spec->workload.connections)
-		spec->connections = spec->workload.connections;
+	if (given.connections)
+		spec->workload.connections = given.connections;
 	if (given.nrates > 0)
 		spec->rate = given.rates[0];
-	if (spec->rate == 0)
+	spec->rate_is_default = spec->rate == 0 &&
+				(!given.workload || spec->workload.is_relative || lg_workload_is_built_in(given.workload));
+	if (spec->rate == 0 && !spec->workload.is_relative)
 		spec->rate = spec->workload.rate;
-	spec->rate_is_default = spec->rate == 0;
-	if (spec->rate_is_default)
+	if (spec->rate == 0)
 		spec->rate = DEFAULT_RATE;
 	spec->connections = given.connections ? given.connections : spec->connections;
 	spec->rounds = given.rounds ? given.rounds : spec->rounds;
@@ -272,6 +272,12 @@ static int take_options(struct lg_cost_spec *spec, struct kt_err *err)
 		spec->margin = given.margin;
 	if (given.workload && lg_workload_load(&spec->workload, given.workload, err))
 		return err->code;
+	for (int i = 0; i < (int)given.nrates; i++) {
+		if (lg_rate_resolve(&spec->workload, &given.rates[i], err))
+			return err->code;
+		if (i > 0 && given.rates[i] <= given.rates[i - 1])
+			return kt_fail(err, KT_EUSAGE, "--rate must list the rates in ascending order");
+	}
 	take_load(spec);
 	if (take_variant(spec, err))
 		return err->code;

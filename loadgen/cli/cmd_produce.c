@@ -49,8 +49,8 @@ static int read_rate(void *arg, const char *value, struct kt_err *err)
 	if (!first)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	given.rate = true;
-	rc = kt_parse_real(first, 0, 1e8, &phase.rate.from, err);
-	return rc ? rc : kt_parse_real(second, 0, 1e8, &phase.rate.to, err);
+	rc = lg_rate_parse(first, 0, 1e8, &phase.rate.from, err);
+	return rc ? rc : lg_rate_parse(second, 0, 1e8, &phase.rate.to, err);
 }
 
 static int read_size(void *arg, const char *value, struct kt_err *err)
@@ -105,7 +105,8 @@ static const struct kt_opt options[] = {
 	LG_OPT_SHARED_TOPIC(&plan.shares_topics),
 	KT_GROUP("Load"),
 	KT_CALL('r', "rate", "R[:R2]", read_rate, NULL,
-		"records per second, or requests with --workload; R:R2 ramps linearly from R to R2; 0 sends as fast as "
+		"records per second, or requests with --workload, where 2x doubles the workload's own; R:R2 "
+		"ramps linearly from R to R2; 0 sends as fast as "
 		"possible (default: the workload's rate, or 0)"),
 	KT_REAL(0, "latency-limit", "MS", &phase.latency_limit_ms, 0.001, 1e6,
 		"with a ramp, report the highest rate whose p99 response time is within this limit (default 100)"),
@@ -119,8 +120,8 @@ static const struct kt_opt options[] = {
 		  "per request. The default changes to wire if librdkafka cannot connect or use the codec"),
 	KT_INT(0, "batch", "N", &phase.batch, 1, 100000, "records per batch (wire engine only; default 10)"),
 	KT_INT(0, "in-flight", "N", &phase.in_flight, 1, 10000,
-	       "maximum requests in flight per connection (wire engine only; default 32, or fewer for a "
-	       "workload with over 128 connections)"),
+	       "maximum requests in flight per connection (wire engine only; default 32, or 5 for a "
+	       "workload's client)"),
 	KT_INT(0, "transaction", "N", &phase.transaction, 1, INT32_MAX,
 	       "send the records in transactions of N records each (the wire engine rounds up to whole batches)"),
 	KT_REAL(0, "abort-share", "SHARE", &phase.abort_share, 0, 1,
@@ -268,8 +269,8 @@ static int add_workload(struct kt_err *err)
 			       phase.topic ? "topic" : "partitions");
 	if (lg_phase_load_workload(&plan, &phase, given.workload, given.rate, given.acks >= 0, err))
 		return err->code;
-	if (topic.replication_factor > 0)
-		phase.workload->replication_factor = topic.replication_factor;
+	for (int c = 0; c < phase.workload->ntopics && topic.replication_factor > 0; c++)
+		phase.workload->topics[c].replication_factor = topic.replication_factor;
 	return lg_properties_cut(&plan.arena, given.configs.v, given.configs.n, &phase.topic_configs, err);
 }
 
@@ -292,7 +293,8 @@ static int make_plan(struct kt_err *err)
 	plan.verify = !given.no_verify;
 	plan.phases = &phase;
 	plan.nphases = 1;
-	if (given.workload ? add_workload(err) : add_topic(err))
+	if ((given.workload ? add_workload(err) : add_topic(err)) ||
+	    lg_rate_resolve(phase.workload, &phase.rate.from, err) || lg_rate_resolve(phase.workload, &phase.rate.to, err))
 		return err->code;
 	if (given.size && given.records.files.values)
 		return kt_fail(err, KT_EUSAGE, "--size cannot be combined with --payload-file");

@@ -17,6 +17,18 @@ struct kw_bytes lg_consumer_protocol_encode(const struct kw_msg *type, const voi
 	return bytes;
 }
 
+const struct kw_ConsumerProtocolAssignment *lg_consumer_assignment_decode(struct kw_bytes bytes, struct kw_arena *arena)
+{
+	const size_t prefix = sizeof(int16_t);
+	void *decoded;
+	size_t used;
+
+	if (bytes.n < (int32_t)prefix || kw_decode(&kw_msg_ConsumerProtocolAssignment, 0, bytes.p + prefix,
+						   (size_t)bytes.n - prefix, arena, &decoded, &used, NULL))
+		return NULL;
+	return decoded;
+}
+
 struct kw_JoinGroupRequest *lg_join_request(const char *group, struct kw_str member, struct kw_str *topics,
 					    int32_t ntopics, int32_t session_ms, int32_t rebalance_ms,
 					    struct kw_arena *arena)

@@ -10,6 +10,9 @@
 /* Encodes version 0 of a message, with its version prefix, into the arena. Empty after a failure. */
 struct kw_bytes lg_consumer_protocol_encode(const struct kw_msg *type, const void *message, struct kw_arena *arena,
 					    struct kt_err *err);
+/* Decodes an assignment with its version prefix into the arena. NULL if it is invalid. */
+const struct kw_ConsumerProtocolAssignment *lg_consumer_assignment_decode(struct kw_bytes bytes,
+									  struct kw_arena *arena);
 /* The JoinGroup of a dynamic member that subscribes to the topics. NULL without memory. */
 struct kw_JoinGroupRequest *lg_join_request(const char *group, struct kw_str member, struct kw_str *topics,
 					    int32_t ntopics, int32_t session_ms, int32_t rebalance_ms,

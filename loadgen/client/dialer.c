@@ -38,30 +38,39 @@ static void dial(void *arg)
 {
 	struct attempt *attempt = arg;
 	const struct lg_dialer *dialer = attempt->dialer;
+	int64_t deadline = kc_now_ms() + attempt->timeout_ms;
 
-	if (lg_dial_as(dialer->client_id, dialer->node.host, dialer->node.port, dialer->login,
-		       kc_now_ms() + attempt->timeout_ms, &attempt->conn, &attempt->err) == 0)
+	if (!attempt->conn) {
+		lg_dial_as(dialer->client_id, dialer->node.host, dialer->node.port, dialer->login, deadline,
+			   &attempt->conn, &attempt->err);
+	} else if (kc_log_in(attempt->conn, deadline, &attempt->err)) {
+		kc_free(attempt->conn);
+		attempt->conn = NULL;
+	}
+	if (attempt->conn)
 		kc_note_responded(dialer->node.host, dialer->node.port);
 }
 
-static void start(struct lg_dialer *dialer, struct attempt *attempt, int64_t timeout_ms)
+static void start(struct lg_dialer *dialer, struct attempt *attempt, int64_t timeout_ms, struct kc_conn *expiring)
 {
-	*attempt = (struct attempt){.dialer = dialer, .timeout_ms = timeout_ms};
+	*attempt = (struct attempt){.dialer = dialer, .timeout_ms = timeout_ms, .conn = expiring};
 	lg_task_start(&attempt->task, dial, attempt, &attempt->err);
 }
 
-struct lg_dialer *lg_dialer_new(const char *host, int port, const char *client_id, const struct kc_login *login)
+struct lg_dialer *lg_dialer_new(const struct kc_node *node, const char *client_id, const struct kc_login *login,
+				struct kc_conn *expiring)
 {
 	struct lg_dialer *dialer = calloc(1, sizeof *dialer);
 
-	if (!dialer)
+	if (!dialer) {
+		kc_free(expiring);
 		return NULL;
-	snprintf(dialer->node.host, sizeof dialer->node.host, "%s", host);
+	}
+	dialer->node = *node;
 	snprintf(dialer->client_id, sizeof dialer->client_id, "%s", client_id);
-	dialer->node.port = port;
 	dialer->login = login;
-	dialer->patience_ms = kc_patience_ms(host, port);
-	start(dialer, &dialer->first, FIRST_TIMEOUT_MS);
+	dialer->patience_ms = kc_patience_ms(node->host, node->port);
+	start(dialer, &dialer->first, FIRST_TIMEOUT_MS, expiring);
 	return dialer;
 }
 
@@ -109,8 +118,9 @@ enum lg_dialed lg_dialer_poll(struct lg_dialer *dialer, int64_t wait, struct kc_
 
 	*conn = NULL;
 	if (lg_task_is_done(&first->task, wait)) {
-		hand_over(first, conn);
-		if (!*conn)
+		if (!first->err.code)
+			hand_over(first, conn);
+		else
 			kt_fail(err, first->err.code, "%s", first->err.text);
 		return *conn ? LG_DIAL_CONNECTED : LG_DIAL_FAILED;
 	}
@@ -124,7 +134,7 @@ enum lg_dialed lg_dialer_poll(struct lg_dialer *dialer, int64_t wait, struct kc_
 	}
 	if (!later->conn && lg_now() - latest->began >= dialer->patience_ms * LG_MS) {
 		kc_note_silent(dialer->node.host, dialer->node.port, first->task.began / LG_MS);
-		start(dialer, later, dialer->patience_ms);
+		start(dialer, later, dialer->patience_ms, NULL);
 	}
 	return LG_DIAL_PENDING;
 }

@@ -13,8 +13,10 @@ enum lg_dialed {
 	LG_DIAL_OVERTAKEN, /* connected, but the broker ignores an earlier connection */
 };
 
-/* NULL without memory. `login` must outlive the dialer. */
-struct lg_dialer *lg_dialer_new(const char *host, int port, const char *client_id, const struct kc_login *login);
+/* NULL without memory. `login` must outlive the dialer. If `expiring` is not NULL, the dialer takes that connection
+ * over, and its first attempt only renews the SASL session. */
+struct lg_dialer *lg_dialer_new(const struct kc_node *node, const char *client_id, const struct kc_login *login,
+				struct kc_conn *expiring);
 /* Cancels a dialer without waiting for its threads. It stays in the list `retired` until they have ended. */
 void lg_dialer_retire(struct lg_dialer *dialer, struct lg_dialer **retired);
 /* Frees a list of retired dialers, and waits for their threads. */

@@ -11,7 +11,8 @@
 enum {
 	LG_NO_ROUTE = -1, /* not yet; a request in flight may still be at the right broker */
 	LG_ANY_BROKER = -2,
-	LG_VACANT = -3, /* no broker has the role */
+	LG_VACANT = -3,	  /* no broker has the role */
+	LG_OBSOLETE = -4, /* the request is no longer needed, and is given up unless it is in flight */
 };
 /* How long a request waits for a connection, and a connection for a response. */
 enum { LG_REQUEST_TIMEOUT_MS = 30000 };
@@ -19,11 +20,10 @@ enum { LG_REQUEST_TIMEOUT_MS = 30000 };
 enum { LG_DEPOSED_TIMEOUT_MS = 4000 };
 enum { LG_CLIENT_ID_SIZE = 64 };
 
-/* A batch of a Produce request. */
-struct lg_sent_batch {
-	int32_t slot; /* the partition, numbered through all topics */
-	int32_t records, bytes;
-	int64_t sequence; /* of the first record, in a verified load */
+/* What a workload's request has for one partition. */
+struct lg_part {
+	void *subject;
+	int64_t offset;
 };
 
 /* A request, from the time at which it is due until its response. */
@@ -34,10 +34,13 @@ struct lg_exchange {
 	bool was_blocked;	/* for a route or for a broker that was down, and not only behind other requests */
 	bool is_blocked;	/* the same, when it has timed out without being sent */
 	int32_t node, correlation;
+	uint64_t serial; /* in the order of the offers */
 
 	/* set by the feed */
 	enum lg_api api;
 	int version;
+	int32_t lane;	      /* see sender.h */
+	bool is_background;   /* nobody waits for it: it is neither in the backlog nor in a window's latencies */
 	bool has_failed;      /* its response has an error */
 	bool ends_connection; /* the connection is replaced after the response */
 	int32_t wait_ms;      /* for which the broker may hold the request, which is no silence */
@@ -46,11 +49,12 @@ struct lg_exchange {
 	int64_t offset;	      /* from which it fetches that partition */
 	void *context;
 	/* a workload's */
-	struct lg_source *source;
+	const struct lg_request_type *type;
+	struct lg_source *source; /* NULL unless it is an arrival of the schedule */
 	struct lg_client *client;
-	int32_t nbatches;
-	struct lg_sent_batch *batches; /* the sender keeps this memory for later exchanges */
-	size_t batch_capacity;
+	int32_t nparts;
+	struct lg_part *parts; /* the sender keeps this memory for later exchanges */
+	size_t part_capacity;
 };
 
 /* When to close a silent connection, and give up its requests. A slow broker looks like a hung one, so this depends on
@@ -62,9 +66,13 @@ struct lg_patience {
 };
 
 struct lg_feed;
+struct lg_exchange_queue;
 
 struct lg_feed_ops {
-	/* Decides what the next request is. Each role has its own position in the feed's sequence. */
+	/* Follows an offer: submits the requests that this arrival of the schedule causes. Each role has its own
+	 * position in the feed's sequence. */
+	void (*arrive)(struct lg_feed *feed, int role, int64_t intended);
+	/* Instead, if each arrival is one request: decides what it is. */
 	void (*choose)(struct lg_feed *feed, int role, struct lg_exchange *exchange);
 	/* A broker id, or one of the routes above. It is asked again when `epoch` has changed. */
 	int32_t (*route)(struct lg_feed *feed, const struct lg_exchange *exchange);
@@ -76,6 +84,10 @@ struct lg_feed_ops {
 		    struct kt_err *err);
 
 	/* The others may be NULL. */
+	/* Called before `put`. Returns the queue in which the request is to wait for lg_sender_release(), or NULL. */
+	struct lg_exchange_queue *(*hold)(struct lg_feed *feed, const struct lg_exchange *exchange);
+	/* Called after responses, which is the time to submit the requests that follow from them. */
+	void (*follow_up)(struct lg_feed *feed);
 	/* This request and those that follow it by `next` share a write, which begins now. `sent` has its final value.
 	 */
 	void (*write)(struct lg_feed *feed, struct lg_exchange *first);
@@ -92,8 +104,8 @@ struct lg_feed_ops {
 	void (*adjust_patience)(struct lg_feed *feed, struct lg_patience *patience);
 	/* Called between requests. Returns true while it has work in the background. */
 	bool (*tick)(struct lg_feed *feed, int64_t now);
-	/* Names the client of a connection that replaces another. */
-	void (*name_successor)(struct lg_feed *feed, char id[LG_CLIENT_ID_SIZE]);
+	/* Names the client that opens a connection of this lane. */
+	void (*name_client)(const struct lg_feed *feed, int32_t lane, char id[LG_CLIENT_ID_SIZE]);
 	/* The last check of a window, when nothing is in flight. */
 	int (*settle)(struct lg_feed *feed, struct kt_err *err);
 };
@@ -102,7 +114,9 @@ struct lg_feed {
 	const struct lg_feed_ops *ops;
 	const struct kc_node *brokers;
 	int nbrokers;
-	uint32_t epoch; /* changes with the brokers and routes */
+	uint32_t epoch;	 /* changes with the brokers and routes */
+	int deferred;	 /* arrivals for which it has yet to submit a request; they count as waiting */
+	int64_t tick_at; /* if not 0, the latest time for the next tick */
 };
 
 /* Appends the frame of a request, with the exchange's API, version and correlation id. */

@@ -4,7 +4,6 @@
 
 #include "lib/wire/errors.h"
 #include "loadgen/client/admin.h"
-#include "loadgen/client/dial.h"
 
 enum { LEAVE_MAX = 2, LEAVE_EPOCH = -1, CALL_MS = 5000 };
 
@@ -25,8 +24,8 @@ static void leave(struct kc_cluster *cluster, struct kc_request request, const s
 	kc_cluster_call(cluster, &request, MAX(request.retry_until, kc_now_ms() + CALL_MS), arena, err);
 }
 
-int lg_group_delete(const char *bootstrap, const struct kc_login *login, const struct lg_doomed_group *group,
-		    int64_t deadline, struct kt_err *err)
+int lg_group_delete(struct kc_cluster *cluster, const struct lg_doomed_group *group, int64_t deadline,
+		    struct kt_err *err)
 {
 	struct kw_str id = kw_str(group->id);
 	struct kw_DeleteGroupsRequest body = {.groupsNames = {&id, 1}};
@@ -37,12 +36,10 @@ int lg_group_delete(const char *bootstrap, const struct kc_login *login, const s
 				     .body = &body,
 				     .retry_until = deadline,
 				     .code = &code};
-	struct kc_cluster *cluster;
 	struct kt_err why = {0};
 	struct kw_arena arena;
 
 	kw_arena_init(&arena, 16 << 20);
-	kc_cluster_new(bootstrap, LG_CLIENT_ID, login, &cluster, &why);
 	for (int i = 0; i < group->nmembers && !why.code; i++)
 		if (group->members[i].n > 0)
 			leave(cluster, request, group, group->members[i], &arena, &why);
@@ -51,7 +48,6 @@ int lg_group_delete(const char *bootstrap, const struct kc_login *login, const s
 	if (!why.code && kc_cluster_call(cluster, &request, MAX(deadline, kc_now_ms() + CALL_MS), &arena, &why) &&
 	    code && code != KW_ERR_GROUP_ID_NOT_FOUND)
 		lg_rejected("DeleteGroups", code, KW_NULL_STR, &why);
-	kc_cluster_free(cluster);
 	kw_arena_fini(&arena);
 	return why.code ? kt_fail(err, why.code, "%s", why.text) : 0;
 }

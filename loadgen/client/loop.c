@@ -96,7 +96,7 @@ void lg_sender_poll(struct lg_sender *sender, int64_t until)
 		struct lg_link *link = events[i].data.ptr;
 
 		if (link)
-			lg_sender_handle(link->peer->pool->sender, link, events[i].events);
+			lg_sender_handle(link->lane->peer->pool->sender, link, events[i].events);
 	}
 	if (reviews)
 		loop->review_at = now + REVIEW_INTERVAL;

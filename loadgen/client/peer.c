@@ -5,7 +5,6 @@
 #include <sys/epoll.h>
 #include <sys/param.h>
 
-#include "lib/client/retry.h"
 #include "lib/client/silence.h"
 #include "loadgen/client/dial.h"
 #include "loadgen/client/dialer.h"
@@ -14,18 +13,34 @@
 #define REDIAL_PAUSE (100 * LG_MS)
 #define PROBE_PAUSE_MAX (5 * LG_SECOND)
 
-struct lg_peer *lg_peer_new(struct lg_pool *pool, const struct kc_node *node, int nlinks)
+struct lg_lane *lg_peer_lane(struct lg_peer *peer, int32_t number)
 {
-	struct lg_peer *peer = calloc(1, sizeof *peer + (size_t)nlinks * sizeof *peer->links);
+	struct lg_lane *lane = peer->lanes[number];
+
+	if (lane || !(lane = calloc(1, sizeof *lane + (size_t)peer->width * sizeof *lane->links)))
+		return lane;
+	lane->peer = peer;
+	lane->number = number;
+	lane->nlinks = peer->width;
+	for (int i = 0; i < lane->nlinks; i++)
+		lane->links[i].lane = lane;
+	lg_lane_update(lane);
+	return peer->lanes[number] = lane;
+}
+
+struct lg_peer *lg_peer_new(struct lg_pool *pool, const struct kc_node *node, int32_t nlanes, int width)
+{
+	struct lg_peer *peer = malloc(sizeof *peer);
 
 	if (!peer)
 		return NULL;
-	peer->pool = pool;
-	peer->node = *node;
-	peer->nlinks = nlinks;
-	for (int i = 0; i < nlinks; i++)
-		peer->links[i] = (struct lg_link){.peer = peer, .client_id = LG_CLIENT_ID};
-	return peer;
+	*peer = (struct lg_peer){.pool = pool, .node = *node, .nlanes = nlanes, .width = width};
+	peer->lanes = calloc((size_t)nlanes, sizeof(struct lg_lane *));
+	if (peer->lanes && lg_peer_lane(peer, 0))
+		return peer;
+	free(peer->lanes);
+	free(peer);
+	return NULL;
 }
 
 static void retire(struct lg_peer *peer, struct lg_dialer **dialer)
@@ -34,76 +49,130 @@ static void retire(struct lg_peer *peer, struct lg_dialer **dialer)
 	*dialer = NULL;
 }
 
+/* Returns the link that it was for. */
+static struct lg_link *end_dial(struct lg_peer *peer, int i)
+{
+	struct lg_link *link = peer->dials[i].link;
+
+	retire(peer, &peer->dials[i].dialer);
+	memmove(&peer->dials[i], &peer->dials[i + 1], (size_t)(--peer->ndials - i) * sizeof *peer->dials);
+	link->is_dialing = false;
+	link->lane->ndialing--;
+	return link;
+}
+
 void lg_peer_relocate(struct lg_peer *peer, const struct kc_node *node)
 {
 	if (peer->node.port == node->port && strcmp(peer->node.host, node->host) == 0)
 		return;
-	peer->is_wanted |= peer->dialer != NULL;
-	retire(peer, &peer->dialer);
+	while (peer->ndials > 0)
+		lg_lane_update(end_dial(peer, 0)->lane);
 	retire(peer, &peer->probe);
 	peer->node = *node;
 }
 
 void lg_peer_free(struct lg_peer *peer)
 {
-	retire(peer, &peer->dialer);
+	while (peer->ndials > 0)
+		end_dial(peer, 0);
 	retire(peer, &peer->probe);
-	for (int i = 0; i < peer->nlinks; i++)
-		lg_link_close(&peer->links[i]);
+	LG_FOR_LANES (lane, peer)
+		for (int i = 0; i < lane->nlinks; i++) {
+			lg_link_close(&lane->links[i]);
+			kc_free(lane->links[i].expiring);
+		}
+	LG_FOR_LANES (lane, peer)
+		free(lane);
 	kw_buf_fini(&peer->out);
+	free(peer->lanes);
 	free(peer);
 }
 
 /* ---- turns ---- */
 
+static bool lacks_link(const struct lg_lane *lane)
+{
+	return lane->nopen + lane->ndialing < lane->nlinks &&
+	       (!lane->peer->pool->dials_on_demand || lane->is_wanted || lane->waiting.n > 0);
+}
+
+void lg_lane_update(struct lg_lane *lane)
+{
+	struct lg_peer *peer = lane->peer;
+
+	if (!lane->is_ready && lane->first && lane->waiting.n > 0) {
+		lane->is_ready = true;
+		lane->next_ready = peer->pool->ready;
+		peer->pool->ready = lane;
+	}
+	if (!lane->is_due && lacks_link(lane)) {
+		lane->is_due = true;
+		lane->next_due = NULL;
+		*(peer->first_due ? &peer->last_due->next_due : &peer->first_due) = lane;
+		peer->last_due = lane;
+	}
+}
+
 bool lg_link_has_room(const struct lg_link *link)
 {
-	return link->conn && !link->is_ending && link->unsent.n == 0 && link->in_flight.n < link->peer->pool->depth &&
+	return link->conn && !link->is_ending && link->unsent.n == 0 &&
+	       link->in_flight.n < link->lane->peer->pool->depth &&
 	       (link->in_flight.n == 0 || !kc_reauth_due(link->conn));
 }
 
 static void enlist(struct lg_link *link)
 {
-	struct lg_peer *peer = link->peer;
+	struct lg_lane *lane = link->lane;
 
-	if (link->is_listed || !lg_link_has_room(link))
-		return;
-	link->is_listed = true;
-	link->next = NULL;
-	*(peer->first ? &peer->last->next : &peer->first) = link;
-	peer->last = link;
+	if (!link->is_listed && lg_link_has_room(link)) {
+		link->is_listed = true;
+		link->next = NULL;
+		*(lane->first ? &lane->last->next : &lane->first) = link;
+		lane->last = link;
+	}
+	lg_lane_update(lane);
 }
 
-static struct lg_link *end_turn(struct lg_peer *peer)
+static struct lg_link *end_turn(struct lg_lane *lane)
 {
-	struct lg_link *link = peer->first;
+	struct lg_link *link = lane->first;
 
-	peer->first = link->next;
+	lane->first = link->next;
 	link->is_listed = false;
 	return link;
 }
 
-/* A failed renewal closes the link, which has nothing in flight. */
-static bool renew_session(struct lg_link *link)
+/* Takes the connection from its link. */
+static struct kc_conn *detach(struct lg_link *link)
 {
-	enum { RENEWAL_MS = 10000 };
+	struct kc_conn *conn = link->conn;
+	struct lg_lane *lane = link->lane;
 
-	if (link->in_flight.n > 0 || !kc_reauth_due(link->conn))
-		return true;
-	struct kt_err why = {0};
-
-	if (kc_log_in(link->conn, kc_now_ms() + RENEWAL_MS, &why)) {
-		link->peer->pool->renewal_failure = why;
-		lg_link_fail(link);
-	}
-	return link->conn;
+	/* A command that a step is starting may still share the socket, so closing it would not end the events. */
+	epoll_ctl(lane->peer->pool->epoll, EPOLL_CTL_DEL, kc_fd(conn), NULL);
+	link->conn = NULL;
+	link->is_ending = false;
+	lane->nopen--;
+	lane->peer->nopen--;
+	lg_lane_update(lane);
+	return conn;
 }
 
-struct lg_link *lg_peer_turn(struct lg_peer *peer)
+/* A link whose SASL session must be renewed counts as closed until a dialer has done so. */
+struct lg_link *lg_lane_turn(struct lg_lane *lane)
 {
-	while (peer->out.n == 0 && peer->first && !(lg_link_has_room(peer->first) && renew_session(peer->first)))
-		end_turn(peer);
-	return peer->first;
+	struct lg_link *link;
+
+	while ((link = lane->first) && !(link == lane->peer->writer && lane->peer->out.n > 0)) {
+		if (link->conn && link->in_flight.n == 0 && kc_reauth_due(link->conn)) {
+			lane->is_wanted = true;
+			link->expiring = detach(link);
+		}
+		if (lg_link_has_room(link))
+			break;
+		end_turn(lane);
+	}
+	return link;
 }
 
 /* ---- writing ---- */
@@ -112,14 +181,14 @@ static int watch(struct lg_link *link, int operation, uint32_t events, struct kt
 {
 	struct epoll_event event = {.events = events, .data.ptr = link};
 
-	if (epoll_ctl(link->peer->pool->epoll, operation, kc_fd(link->conn), &event))
+	if (epoll_ctl(link->lane->peer->pool->epoll, operation, kc_fd(link->conn), &event))
 		return kt_fail(err, KT_ESYS, "cannot watch a connection: %s", strerror(errno));
 	return 0;
 }
 
 int lg_peer_flush(struct lg_peer *peer, struct kt_err *err)
 {
-	struct lg_link *link = end_turn(peer);
+	struct lg_link *link = end_turn(peer->writer->lane);
 	size_t n = peer->out.n, written;
 
 	peer->out.n = 0;
@@ -153,8 +222,10 @@ int lg_link_write(struct lg_link *link, struct kt_err *err)
 
 void lg_link_update(struct lg_link *link)
 {
-	if (link->is_ending && link->in_flight.n == 0)
+	if (link->is_ending && link->in_flight.n == 0) {
+		link->lane->is_wanted = true;
 		lg_link_close(link);
+	}
 	enlist(link);
 }
 
@@ -164,22 +235,16 @@ void lg_link_close(struct lg_link *link)
 {
 	if (!link->conn)
 		return;
-	/* A command that a step is starting may still share the socket, so closing it would not end the events. */
-	epoll_ctl(link->peer->pool->epoll, EPOLL_CTL_DEL, kc_fd(link->conn), NULL);
-	kc_free(link->conn);
+	kc_free(detach(link));
 	kw_buf_fini(&link->unsent);
-	link->conn = NULL;
-	link->is_ending = false;
-	link->peer->nopen--;
 }
 
 void lg_link_fail(struct lg_link *link)
 {
-	struct lg_peer *peer = link->peer;
+	struct lg_peer *peer = link->lane->peer;
 
 	lg_link_close(link);
-	if (!peer->dialer)
-		peer->dial_at = MAX(peer->dial_at, link->opened_at + REDIAL_PAUSE);
+	peer->dial_at = MAX(peer->dial_at, link->opened_at + REDIAL_PAUSE);
 }
 
 static int learn_versions(struct lg_peer *peer, const struct kc_conn *conn, struct kt_err *err)
@@ -189,89 +254,95 @@ static int learn_versions(struct lg_peer *peer, const struct kc_conn *conn, stru
 	for (int api = 0; api < LG_APIS; api++) {
 		peer->newest[api] = (int16_t)kc_version(conn, lg_api_keys[api], -1);
 		if (oldest && oldest[api] > 0 && peer->newest[api] < oldest[api])
-			kt_fail(err, KT_EVERSION,
-				"broker %d does not support %s version %d or later, which loadgen needs",
-				(int)peer->node.id, kw_api_name(lg_api_keys[api]), oldest[api]);
+			return kt_fail(err, KT_EVERSION,
+				       "broker %d does not support %s version %d or later, which loadgen needs",
+				       (int)peer->node.id, kw_api_name(lg_api_keys[api]), oldest[api]);
 	}
-	return err->code;
+	return 0;
 }
 
-static int adopt(struct lg_link *link, struct kc_conn *conn, struct kt_err *err)
+static bool adopt(struct lg_link *link, struct kc_conn *conn, struct kt_err *err)
 {
+	struct lg_peer *peer = link->lane->peer;
+
 	link->conn = conn;
 	link->opened_at = lg_now();
 	link->throttled_until = 0;
-	link->peer->nopen++;
-	if (learn_versions(link->peer, conn, err) || watch(link, EPOLL_CTL_ADD, EPOLLIN, err))
+	link->lane->nopen++;
+	peer->nopen++;
+	if (learn_versions(peer, conn, err) || watch(link, EPOLL_CTL_ADD, EPOLLIN, err))
 		lg_link_close(link);
-	enlist(link);
-	return err->code;
-}
-
-/* Earlier connections have worked, so the hint after the semicolon, which is about the security settings, is wrong. */
-static int fail_at_limit(const struct lg_peer *peer, const struct kt_err *why, struct kt_err *err)
-{
-	return kt_fail(err, why->code,
-		       "broker %d accepted only %d of %d connections: %.*s; use fewer connections, or check the "
-		       "broker's max.connections.per.ip and max.connections",
-		       (int)peer->node.id, peer->nopen, peer->nlinks, (int)strcspn(why->text, ";"), why->text);
-}
-
-int lg_peer_connect(struct lg_peer *peer, struct kt_err *err)
-{
-	struct kt_err why = {0};
-	struct kc_conn *conn;
-
-	for (int i = 0; i < peer->nlinks && !why.code; i++)
-		if (lg_dial_host(peer->node.host, peer->node.port, peer->pool->login,
-				 kc_now_ms() + LG_REQUEST_TIMEOUT_MS, &conn, &why) == 0)
-			adopt(&peer->links[i], conn, &why);
-	if (peer->nopen > 0 && kc_is_connection_error(why.code))
-		return fail_at_limit(peer, &why, err);
-	if (why.code && !err->code)
-		*err = why;
-	return err->code;
-}
-
-bool lg_peer_is_connecting(const struct lg_peer *peer)
-{
-	return peer->nopen < peer->nlinks &&
-	       (!peer->pool->dials_on_demand || peer->dialer || peer->is_wanted || peer->waiting.n > 0);
+	return link->conn;
 }
 
 /* Returns whether the dialer has ended. */
-static bool poll_dialer(struct lg_peer *peer, struct lg_dialer **dialer, struct kc_conn **conn, struct kt_err *err)
+static bool poll_dialer(struct lg_peer *peer, struct lg_dialer *dialer, struct kc_conn **conn, struct kt_err *err)
 {
-	enum lg_dialed dialed = lg_dialer_poll(*dialer, 0, conn, err);
+	enum lg_dialed dialed = lg_dialer_poll(dialer, 0, conn, err);
 
 	peer->is_back |= dialed == LG_DIAL_OVERTAKEN;
-	if (dialed != LG_DIAL_PENDING)
-		retire(peer, dialer);
-	return !*dialer;
+	return dialed != LG_DIAL_PENDING;
 }
 
+static void collect_dials(struct lg_peer *peer, int64_t now, struct kt_err *err)
+{
+	for (int i = 0; i < peer->ndials;) {
+		struct lg_link *link;
+		struct kc_conn *conn;
+
+		if (!poll_dialer(peer, peer->dials[i].dialer, &conn, err)) {
+			i++;
+			continue;
+		}
+		link = end_dial(peer, i);
+		peer->is_down = !conn || !adopt(link, conn, err);
+		if (peer->is_down)
+			peer->dial_at = now + REDIAL_PAUSE;
+		if (peer->is_down || link->lane->nopen == link->lane->nlinks)
+			link->lane->is_wanted = false;
+		enlist(link);
+	}
+}
+
+static int start_dial(struct lg_lane *lane, int64_t now, struct kt_err *err)
+{
+	struct lg_peer *peer = lane->peer;
+	const struct lg_feed *feed = peer->pool->feed;
+	char client_id[LG_CLIENT_ID_SIZE] = LG_CLIENT_ID;
+	struct lg_link *link = lane->links;
+	struct lg_dialer *dialer;
+
+	while (link->conn || link->is_dialing)
+		link++;
+	if (feed->ops->name_client)
+		feed->ops->name_client(feed, lane->number, client_id);
+	dialer = lg_dialer_new(&peer->node, client_id, peer->pool->login, link->expiring);
+	link->expiring = NULL;
+	if (!dialer)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	link->is_dialing = true;
+	lane->ndialing++;
+	peer->dials[peer->ndials++] = (struct lg_dial){dialer, link, now};
+	return 0;
+}
+
+/* One attempt at a time is enough to find out whether a broker can be reached. */
 int lg_peer_redial(struct lg_peer *peer, int64_t now, struct kt_err *err)
 {
-	struct kc_conn *conn;
-
-	if (peer->dialer) {
-		if (!poll_dialer(peer, &peer->dialer, &conn, err))
-			return 0;
-		peer->is_wanted = false;
-		peer->is_down = !conn || adopt(peer->dialing, conn, err);
-		peer->dial_at = peer->is_down ? now + REDIAL_PAUSE : now;
-	}
+	collect_dials(peer, now, err);
 	if (now < peer->dial_at)
 		return err->code;
-	if (!lg_peer_is_connecting(peer)) {
-		peer->is_down = false; /* without further attempts, that is no longer known */
-		return err->code;
+	while (peer->first_due && peer->ndials < (peer->is_down || peer->nopen == 0 ? 1 : LG_DIALS) && !err->code) {
+		struct lg_lane *lane = peer->first_due;
+
+		peer->first_due = lane->next_due;
+		lane->is_due = false;
+		if (lacks_link(lane) && start_dial(lane, now, err) == 0)
+			lg_lane_update(lane);
 	}
-	for (peer->dialing = peer->links; peer->dialing->conn;)
-		peer->dialing++;
-	peer->dial_at = now;
-	peer->dialer = lg_dialer_new(peer->node.host, peer->node.port, peer->dialing->client_id, peer->pool->login);
-	return peer->dialer ? 0 : kt_fail(err, KT_ENOMEM, "out of memory");
+	if (!lg_peer_is_connecting(peer))
+		peer->is_down = false; /* without further attempts, that is no longer known */
+	return err->code;
 }
 
 void lg_peer_probe(struct lg_peer *peer, int64_t now, int64_t silence)
@@ -281,8 +352,9 @@ void lg_peer_probe(struct lg_peer *peer, int64_t now, int64_t silence)
 	if (silence == 0) {
 		retire(peer, &peer->probe);
 	} else if (!peer->probe && now >= peer->probe_at) {
-		peer->probe = lg_dialer_new(peer->node.host, peer->node.port, LG_CLIENT_ID, peer->pool->login);
-	} else if (peer->probe && poll_dialer(peer, &peer->probe, &conn, &(struct kt_err){0})) {
+		peer->probe = lg_dialer_new(&peer->node, LG_CLIENT_ID, peer->pool->login, NULL);
+	} else if (peer->probe && poll_dialer(peer, peer->probe, &conn, &(struct kt_err){0})) {
+		retire(peer, &peer->probe);
 		/* A broker that serves the probe at once is only slow, and frequent probes would add to its load. */
 		peer->probe_at = now + (conn && !peer->is_back ? MIN(silence, PROBE_PAUSE_MAX) : KC_SILENCE_MS * LG_MS);
 		kc_free(conn);

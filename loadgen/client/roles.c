@@ -1,6 +1,7 @@
 #include "loadgen/client/roles.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "lib/client/retry.h"
 #include "lib/wire/errors.h"
@@ -39,16 +40,17 @@ static int copy_brokers(struct lg_roles *roles, struct kt_err *err)
 
 static int allocate(struct lg_roles *roles, int most_coordinators, struct kt_err *err)
 {
-	size_t slots = (size_t)roles->ntopics * (size_t)roles->npartitions;
+	size_t slots = (size_t)roles->npartitions;
 
 	kw_arena_init(&roles->arena, 0);
 	roles->topic_ids = calloc((size_t)roles->ntopics, sizeof *roles->topic_ids);
 	roles->leaders = malloc(slots * sizeof *roles->leaders);
+	roles->epochs = malloc(slots * sizeof *roles->epochs);
 	roles->coordinators = calloc((size_t)most_coordinators + 1, sizeof *roles->coordinators);
-	if (!roles->topic_ids || !roles->leaders || !roles->coordinators)
+	if (!roles->topic_ids || !roles->leaders || !roles->epochs || !roles->coordinators)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	for (size_t slot = 0; slot < slots; slot++)
-		roles->leaders[slot] = -1;
+		roles->leaders[slot] = roles->epochs[slot] = -1;
 	return 0;
 }
 
@@ -76,6 +78,7 @@ void lg_roles_fini(struct lg_roles *roles)
 	kw_arena_fini(&roles->arena);
 	free(roles->topic_ids);
 	free(roles->leaders);
+	free(roles->epochs);
 	free(roles->coordinators);
 	free(roles->brokers);
 }
@@ -168,6 +171,11 @@ static int32_t topic_index(const struct lg_roles *roles, struct kw_str name)
 	return index < roles->ntopics && kw_str_eq(name, roles->topics[index]) ? index : -1;
 }
 
+static int32_t first_slot(const struct lg_roles *roles, int32_t topic)
+{
+	return roles->first_slots ? roles->first_slots[topic] : topic * roles->npartitions;
+}
+
 static void apply_topic(struct lg_roles *roles, const struct kw_MetadataResponse_MetadataResponseTopic *topic)
 {
 	int32_t t = topic_index(roles, topic->name);
@@ -178,9 +186,12 @@ static void apply_topic(struct lg_roles *roles, const struct kw_MetadataResponse
 	for (int32_t i = 0; i < topic->partitions.n; i++) {
 		int32_t partition = topic->partitions.v[i].partitionIndex, leader = topic->partitions.v[i].leaderId;
 
-		if (partition >= 0 && partition < roles->npartitions)
-			roles->leaders[t * roles->npartitions + partition] =
-				leader >= 0 && kc_cluster_find(roles->cluster, leader) ? leader : -1;
+		if (partition < 0 || partition >= first_slot(roles, t + 1) - first_slot(roles, t))
+			continue;
+		int32_t slot = first_slot(roles, t) + partition;
+
+		roles->leaders[slot] = leader >= 0 && kc_cluster_find(roles->cluster, leader) ? leader : -1;
+		roles->epochs[slot] = MAX(roles->epochs[slot], topic->partitions.v[i].leaderEpoch);
 	}
 }
 
@@ -194,10 +205,11 @@ static bool apply(struct lg_roles *roles)
 		copy_brokers(roles, &roles->failure);
 	for (int32_t t = 0; roles->metadata && t < roles->metadata->topics.n; t++)
 		apply_topic(roles, &roles->metadata->topics.v[t]);
-	for (int32_t slot = 0; slot < roles->ntopics * roles->npartitions; slot++) {
+	for (int32_t slot = 0, t = 0; slot < roles->npartitions; slot++) {
+		t += slot == first_slot(roles, t + 1);
 		if (roles->leaders[slot] < 0 && is_complete)
-			kt_fail(&roles->failure, KT_EPEER, "partition %s-%d has no leader",
-				roles->topics[slot / roles->npartitions].s, (int)(slot % roles->npartitions));
+			kt_fail(&roles->failure, KT_EPEER, "partition %s-%d has no leader", roles->topics[t].s,
+				(int)(slot - first_slot(roles, t)));
 		is_complete &= roles->leaders[slot] >= 0;
 		fingerprint = lg_mix(fingerprint, (uint64_t)roles->leaders[slot], 0);
 	}

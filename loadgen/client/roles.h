@@ -18,9 +18,11 @@ struct lg_coordinator {
 
 struct lg_roles {
 	const struct kw_str *topics;
-	int32_t ntopics, npartitions; /* the latter of each topic */
+	int32_t ntopics, npartitions; /* the latter of all topics */
+	const int32_t *first_slots;   /* of each topic, and then npartitions; NULL for one topic */
 	struct kw_uuid *topic_ids;
-	int32_t *leaders; /* by slot: topic * npartitions + partition; -1: unknown */
+	int32_t *leaders; /* by slot, which numbers the partitions through all topics; -1: unknown */
+	int32_t *epochs;  /* the highest leader epochs that were seen, by slot; -1: none */
 	struct lg_coordinator *coordinators;
 	int ncoordinators;
 	struct kc_node *brokers; /* ordered by id */

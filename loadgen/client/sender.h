@@ -1,8 +1,8 @@
 /* Sends a feed's requests to the brokers that they belong to, over many connections and from one thread.
  *
- * A broker's connections take turns, and any of them carries any client's request. A request without a route, or for a
- * broker without room, waits in a queue, so that it delays no request for another broker. Requests with the same route
- * leave in the order in which they were offered. */
+ * Each request names a lane, which has connections of its own to each broker. These take turns. A request without a
+ * route, or without room on its lane, waits in a queue, so that it delays none of another broker or lane. Requests with
+ * the same route and lane leave in the order in which they were offered. */
 #ifndef KASSAY_LOADGEN_SENDER_H
 #define KASSAY_LOADGEN_SENDER_H
 
@@ -19,32 +19,33 @@ enum { LG_WINDOW_OVERRUN = 2 };
 enum { LG_PACED_BACKLOG = 200000, LG_UNPACED_BACKLOG = 64 };
 
 struct lg_window {
-	double rate;		 /* requests per second; 0: as fast as the broker responds */
-	double seconds;		 /* 0: one block instead */
-	int64_t enough;		 /* if not 0: after so many requests, it ends as soon as none is outstanding or due */
-	int64_t limit;		 /* if not 0: it ends after so many requests */
-	bool may_drop;		 /* an observer's queue may overflow, although there is a rate */
-	int role;		 /* selects the position in a workload's sequence of APIs */
-	int slices;		 /* that have run before */
-	struct kh_hist *latency; /* from the intended time; may be NULL */
-	struct kh_hist *by_api;	 /* the same for each of the LG_APIS of a workload; may be NULL */
-	int64_t requests;
-	int64_t began, wall; /* ns of lg_now() */
-	int64_t longest;     /* ns from sending a request to its response */
-	double cpu;	     /* ns, of the broker; 1 per request if unknown */
-	double threads_cpu;  /* the part of it that the hook's own threads used */
+	double rate;		   /* requests per second; 0: as fast as the broker responds */
+	double seconds;		   /* 0: one block instead */
+	int64_t enough;		   /* if not 0: after so many requests, it ends as soon as none is outstanding or due */
+	int64_t limit;		   /* if not 0: it ends after so many requests */
+	bool may_drop;		   /* an observer's queue may overflow, although there is a rate */
+	int role;		   /* selects the position in a workload's sequence of APIs */
+	int slices;		   /* that have run before */
+	struct kh_hist *latency;   /* from the intended time; may be NULL */
+	struct kh_hist *by_api;	   /* the same for each of the LG_APIS of a workload; may be NULL */
+	int64_t requests;	   /* arrivals of the schedule */
+	int64_t answered, awaited; /* responses; those of them that were not in the background */
+	int64_t began, wall;	   /* ns of lg_now() */
+	int64_t longest;	   /* ns from sending a request to its response */
+	double cpu;		   /* ns, of the broker; 1 per request if unknown */
+	double threads_cpu;	   /* the part of it that the hook's own threads used */
 };
 
 struct lg_sender;
 
 enum lg_connecting {
 	LG_CONNECT_NOW,
-	LG_CONNECT_LATER,     /* in the background, as after a fault */
-	LG_CONNECT_ON_DEMAND, /* only to brokers for which requests wait, also after a fault */
+	LG_CONNECT_ON_DEMAND, /* only for requests that wait, also after a fault */
 };
 
 struct lg_sender_spec {
 	int connections; /* in all; each broker gets at least one */
+	int32_t lanes;	 /* if not 0, each has one connection to a broker; otherwise lane 0 has them all */
 	const struct kc_login *login;
 	int in_flight; /* on each connection; 0: the default */
 	/* Failed connections and timeouts only fail their requests. Otherwise they end the sending for good. */
@@ -70,8 +71,17 @@ int lg_sender_run(struct lg_sender *sender, struct lg_feed *feed, struct lg_wind
 void lg_sender_begin(struct lg_sender *sender, struct lg_feed *feed, struct lg_window *window, struct kt_err *err);
 /* Sends the feed's next request. Returns false if it has to wait. */
 bool lg_sender_offer(struct lg_sender *sender, int64_t intended);
-/* Returns whether a request for this broker would be sent at once. Otherwise it connects, if need be. */
-bool lg_sender_reach(struct lg_sender *sender, int32_t node);
+/* Sends a copy of a request that the feed has chosen by itself. The feed may call this, and the next two, from
+ * `arrive`, `follow_up` and `tick`. */
+void lg_sender_submit(struct lg_sender *sender, const struct lg_exchange *request);
+/* Routes the held requests again, or gives them up. */
+void lg_sender_release(struct lg_sender *sender, struct lg_exchange_queue *held, bool gives_up);
+/* Closes the lane's connections that have nothing to do. */
+void lg_sender_hang_up(struct lg_sender *sender, int32_t lane);
+/* Returns whether a request for this broker and lane would be sent at once. Otherwise it connects, if need be. */
+bool lg_sender_reach(struct lg_sender *sender, int32_t node, int32_t lane);
+/* Waits until those connections are open, and fails if one cannot be opened. */
+int lg_sender_connect(struct lg_sender *sender, struct kt_err *err);
 /* Whether a request for this broker would only wait behind others. */
 bool lg_sender_has_queue(const struct lg_sender *sender, int32_t node);
 /* Writes the requests that share a write now, and not at the next poll. */
@@ -88,7 +98,8 @@ void lg_sender_end(struct lg_sender *sender);
 
 struct lg_backlog {
 	int waiting, in_flight;
-	int queues; /* brokers for which requests wait */
+	int queues;	 /* brokers for which requests wait in lane 0 */
+	int connections; /* that are open */
 	bool is_connecting;
 	int64_t oldest; /* a moment ago, none of them had been due before this time */
 };

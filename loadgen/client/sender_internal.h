@@ -12,8 +12,9 @@ struct lg_sender {
 	size_t npeers, capacity, turn;
 	struct lg_exchange_queue unrouted;
 	struct lg_exchange *spare;
-	int waiting, in_flight;
-	uint32_t epoch; /* of the feed, when the waiting requests were routed */
+	int waiting, in_flight; /* without the requests in the background */
+	uint64_t serial;	/* of the last request */
+	uint32_t epoch;		/* of the feed, when the waiting requests were routed */
 	bool must_reroute, is_broken;
 	int64_t oldest;
 	struct lg_loop *loop;
@@ -41,12 +42,23 @@ void lg_sender_handle(struct lg_sender *sender, struct lg_link *link, uint32_t e
 /* Sends the waiting requests for which there is room now. */
 void lg_sender_resume(struct lg_sender *sender);
 
+/* Ends a window like lg_sender_end(), but the requests in the background go on. No others may be pending. */
+void lg_sender_pause(struct lg_sender *sender);
+
+/* ---- connect.c ---- */
+
+/* Adds a peer for each of the feed's new brokers, and updates the addresses of the others. */
+int lg_sender_add_peers(struct lg_sender *sender, const struct lg_feed *feed, struct kt_err *err);
+struct lg_peer *lg_sender_peer(const struct lg_sender *sender, int32_t node);
+/* When to look at the peer's attempts to connect again. */
+int64_t lg_peer_next_look(const struct lg_peer *peer, int64_t now);
+
 /* ---- timeouts.c ---- */
 
 /* Finds the silent brokers, and gives up the requests that are overdue. All that arrived before `now` has been read. */
 void lg_sender_review(struct lg_sender *sender, int64_t now);
-/* Gives up the overdue requests that wait for the peer, or with NULL for a route. */
-void lg_sender_expire(struct lg_sender *sender, struct lg_peer *peer, int64_t now);
+/* Gives up the overdue requests that wait in the lane, or with NULL for a route. */
+void lg_sender_expire(struct lg_sender *sender, struct lg_lane *lane, int64_t now);
 /* Tells the feed of the requests in flight to silent brokers that have lost their role. */
 void lg_sender_report_deposed(const struct lg_sender *sender, int64_t now);
 

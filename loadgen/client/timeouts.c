@@ -14,7 +14,7 @@
 
 static void note_age(struct lg_sender *sender, const struct lg_exchange_queue *queue)
 {
-	if (queue->n > 0)
+	if (queue->n > 0 && !queue->first->is_background)
 		sender->oldest = MIN(sender->oldest, queue->first->intended);
 }
 
@@ -30,10 +30,11 @@ static void fail_unsent(const struct lg_peer *peer, struct kt_err *why)
 }
 
 /* Without a rate, a request was never due, so it waits for as long as its broker serves earlier ones. */
-void lg_sender_expire(struct lg_sender *sender, struct lg_peer *peer, int64_t now)
+void lg_sender_expire(struct lg_sender *sender, struct lg_lane *lane, int64_t now)
 {
-	struct lg_exchange_queue *queue = peer ? &peer->waiting : &sender->unrouted;
-	bool is_blocked = !peer || lg_peer_is_blocked(peer);
+	struct lg_exchange_queue *queue = lane ? &lane->waiting : &sender->unrouted;
+	const struct lg_peer *peer = lane ? lane->peer : NULL;
+	bool is_blocked = !lane || lg_lane_is_blocked(lane);
 	int64_t served_at = is_blocked || sender->window->rate > 0 ? 0 : MAX(peer->heard_at, peer->throttled_until);
 
 	while (queue->n > 0 && now - MAX(queue->first->intended, served_at) > REQUEST_TIMEOUT) {
@@ -75,9 +76,10 @@ static int64_t silence_of(const struct lg_link *link, int64_t now)
 void lg_sender_report_deposed(const struct lg_sender *sender, int64_t now)
 {
 	for (size_t i = 0; i < sender->npeers; i++)
-		for (int k = 0; k < sender->peers[i]->nlinks; k++)
-			if (silence_of(&sender->peers[i]->links[k], now) > SILENCE)
-				is_deposed(sender, &sender->peers[i]->links[k]);
+		LG_FOR_LANES (lane, sender->peers[i])
+			for (int k = 0; k < lane->nlinks; k++)
+				if (silence_of(&lane->links[k], now) > SILENCE)
+					is_deposed(sender, &lane->links[k]);
 }
 
 /* Returns for how long the link has been silent, or 0 if its response is not overdue. */
@@ -95,7 +97,7 @@ static int64_t review_link(struct lg_sender *sender, struct lg_link *link, const
 	kt_err_init(&why);
 	has_moved = is_deposed(sender, link);
 	unexcused = MIN(silence, now - link->throttled_until);
-	if (link->peer->is_back && patience->drops_ignored)
+	if (link->lane->peer->is_back && patience->drops_ignored)
 		kt_fail(&why, KT_ETIMEOUT, "the broker is back, but did not respond on this connection");
 	else if (unexcused > patience->timeout_ms * LG_MS)
 		kt_fail(&why, KT_ETIMEOUT, "the broker sent no response for %d s to a %s request",
@@ -110,23 +112,26 @@ static int64_t review_link(struct lg_sender *sender, struct lg_link *link, const
 
 static void review_peer(struct lg_sender *sender, struct lg_peer *peer, const struct lg_patience *patience, int64_t now)
 {
+	bool is_dialing = peer->ndials > 0, is_awaited = false, is_silent;
 	int64_t silence = 0;
-	bool is_silent;
 
-	for (int i = 0; i < peer->nlinks; i++) {
-		int64_t of_link = review_link(sender, &peer->links[i], patience, now);
+	LG_FOR_LANES (lane, peer) {
+		for (int i = 0; i < lane->nlinks; i++) {
+			int64_t of_link = review_link(sender, &lane->links[i], patience, now);
 
-		silence = MAX(silence, of_link);
+			silence = MAX(silence, of_link);
+		}
+		lg_sender_expire(sender, lane, now);
+		is_awaited |= lane->waiting.n > 0;
 	}
-	is_silent = (silence > 0 || (peer->dialer && now - peer->dial_at > SILENCE)) && now - peer->heard_at > SILENCE;
+	is_silent =
+		(silence > 0 || (is_dialing && now - peer->dials->began > SILENCE)) && now - peer->heard_at > SILENCE;
 	sender->must_reroute |= is_silent && !peer->is_silent;
 	peer->is_silent = is_silent;
 	peer->is_back = false;
 	/* A dialer shows the same as a probe. */
-	lg_peer_probe(peer, now,
-		      is_silent && patience->drops_ignored && peer->nopen > 0 && !peer->dialer ? silence : 0);
-	lg_sender_expire(sender, peer, now);
-	if (sender->feed->ops->suspect && (is_silent || (peer->is_down && peer->waiting.n > 0)))
+	lg_peer_probe(peer, now, is_silent && patience->drops_ignored && peer->nopen > 0 && !is_dialing ? silence : 0);
+	if (sender->feed->ops->suspect && (is_silent || (peer->is_down && is_awaited)))
 		sender->feed->ops->suspect(sender->feed, peer->node.id);
 }
 

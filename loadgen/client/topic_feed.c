@@ -192,7 +192,7 @@ int lg_topic_feed_connect(struct lg_topic_feed *base)
 	if (base->fatal.code || lg_topic_feed_start(base, NULL))
 		return base->fatal.code;
 	for (int32_t partition = 0; partition < base->roles.npartitions; partition++)
-		lg_sender_reach(base->sender, base->roles.leaders[partition]);
+		lg_sender_reach(base->sender, base->roles.leaders[partition], 0);
 	base->is_starting = true;
 	for (int64_t end = lg_now() + FIRST_DIAL_WAIT;
 	     lg_sender_backlog(base->sender).is_connecting && !base->fatal.code && lg_now() < end;)

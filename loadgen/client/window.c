@@ -31,15 +31,18 @@ int lg_sender_run(struct lg_sender *sender, struct lg_feed *feed, struct lg_wind
 	while (!sender->is_broken) {
 		int64_t now = lg_now(), due = INT64_MAX;
 
-		while (!err->code && (due = next_due(window, now)) <= now && sender->waiting == 0)
+		while (!err->code && (due = next_due(window, now)) <= now && sender->waiting + feed->deferred == 0)
 			lg_sender_offer(sender, due);
 		if (sender->in_flight == 0 && err->code)
 			break;
-		if (sender->in_flight + sender->waiting == 0 && !lg_sender_backlog(sender).is_connecting &&
-		    (due == INT64_MAX || (due > now && has_enough(window))))
+		if (sender->in_flight + sender->waiting + feed->deferred == 0 &&
+		    !lg_sender_backlog(sender).is_connecting && (due == INT64_MAX || (due > now && has_enough(window))))
 			break;
-		lg_sender_poll(sender, sender->waiting > 0 || err->code ? INT64_MAX : due);
+		lg_sender_poll(sender, sender->waiting + feed->deferred > 0 || err->code ? INT64_MAX : due);
 	}
-	lg_sender_end(sender);
+	if (sender->in_flight + sender->waiting > 0)
+		lg_sender_end(sender);
+	else
+		lg_sender_pause(sender);
 	return err->code || !feed->ops->settle ? err->code : feed->ops->settle(feed, err);
 }

@@ -1,5 +1,6 @@
 #include "loadgen/cost/cost.h"
 
+#include <math.h>
 #include <stdlib.h>
 
 #include "lib/text/opt.h"
@@ -91,6 +92,17 @@ static void add_scope_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
 		}
 }
 
+static bool has_churn(const struct lg_workload *workload)
+{
+	bool has = workload->reconnect_every > 0;
+
+	for (int i = 0; i < workload->nproducers; i++)
+		has |= workload->producers[i].transaction > 0;
+	for (int i = 0; i < workload->nconsumers; i++)
+		has |= workload->consumers[i].rebalance_rate > 0;
+	return has;
+}
+
 static void add_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
 {
 	const struct lg_workload *workload = &ruler->spec->workload;
@@ -109,10 +121,14 @@ static void add_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
 	if (!cost->has_cpu && ruler->target->b && ruler->spec->changes.n == 0)
 		json_array_append_new(cost->notes, json_string("CPU time was not measured: --pid-a and --pid-b name "
 			"the brokers' processes. A proxy's own CPU time is never counted"));
+	if (fabs((double)ruler->answered / (double)ruler->arrivals - 1) > 0.1)
+		json_array_append_new(cost->notes, json_sprintf("a request is one of the workload's rate; with those "
+			"that follow the data, the baseline (A) served %.2f for each",
+			(double)ruler->answered / (double)ruler->arrivals));
 	if (!workload->name)
 		json_array_append_new(cost->notes, json_string("only one kind of request was measured; use --workload "
 			"mixed to also cover other APIs, many clients and topics, and consumer groups"));
-	else if (!workload->transactions.clients && !workload->rebalances.clients && !workload->reconnect_every)
+	else if (!has_churn(workload))
 		json_array_append_new(cost->notes, json_string("this workload has no transactions, rebalances, new "
 			"connections or new client ids; --workload churn has them"));
 	if (ruler->spec->ndoses == 0 && !cost->memory.readings)

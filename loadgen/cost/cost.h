@@ -147,6 +147,7 @@ struct lg_cost {
 	struct lg_api_latency apis[LG_APIS];   /* with a workload */
 	struct lg_memory memory;
 	struct lg_stalls stalls[2];
+	int connections;
 	double rate, achieved[2];    /* the requests per second that were due, and that A and B handled */
 	char warning[200];           /* that the rate was not reached, or "" */
 	bool throttled;              /* a quota applied */

@@ -236,8 +236,8 @@ void lg_cost_put_details(const struct lg_cost_spec *spec, const struct lg_cost *
 	if (workload->name) {
 		json_object_set_new(json, "workload",
 				    json_pack("{s:s, s:i, s:i, s:i, s:i}", "name", workload->name, "clients",
-					      workload->clients, "topics", workload->topics, "partitions",
-					      workload->partitions, "groups", workload->groups));
+					      workload->totals.clients, "topics", workload->totals.topics, "partitions",
+					      workload->topics->partitions, "groups", workload->totals.groups));
 		json_object_set_new(json, "apis", apis_json(cost));
 	}
 	json_object_set_new(json, "longestResponseNs",

@@ -108,7 +108,7 @@ static void describe_requests(const struct lg_cost_spec *spec, char *text, size_
 
 	if (workload->name) {
 		snprintf(text, size, "workload %.200s: %d clients, %d topics, %d groups", workload->name,
-			 workload->clients, workload->topics, workload->groups);
+			 workload->totals.clients, workload->totals.topics, workload->totals.groups);
 		return;
 	}
 	if (requests->shape.values.n > 0)
@@ -122,14 +122,14 @@ static void describe_requests(const struct lg_cost_spec *spec, char *text, size_
 		 kw_codec_name(requests->codec));
 }
 
-static void print_requests(const struct lg_cost_spec *spec, double rate, FILE *out)
+static void print_requests(const struct lg_cost_spec *spec, const struct lg_cost *cost, FILE *out)
 {
 	char text[320];
 
 	describe_requests(spec, text, sizeof text);
 	lg_print_paragraph(out, "%s%s%s", spec->name ? spec->name : "", spec->name ? ": " : "", text);
-	fprintf(out, "  %.10g requests/s, %d connection%s, %d rounds, seed %lld\n", rate, spec->connections,
-		spec->connections > 1 ? "s" : "", spec->rounds, (long long)spec->seed);
+	fprintf(out, "  %.10g requests/s, %d connection%s, %d rounds, seed %lld\n", cost->rate, cost->connections,
+		cost->connections > 1 ? "s" : "", spec->rounds, (long long)spec->seed);
 }
 
 static void print_variant(FILE *out, char name, const struct lg_variant *variant)
@@ -333,7 +333,7 @@ void lg_cost_print(const struct lg_cost_spec *spec, const struct lg_cost_target 
 	look_at(&machine);
 	if (*cost->warning)
 		lg_print_paragraph(out, "warning: %s", cost->warning);
-	print_requests(spec, cost->rate, out);
+	print_requests(spec, cost, out);
 	if (cost->cluster.brokers > 1)
 		fprintf(out, "  %d brokers, replication factor %d\n", cost->cluster.brokers, cost->cluster.replicas);
 	for (int side = LG_A; side <= LG_B && spec->ndoses == 0; side++) {

@@ -138,7 +138,7 @@ static int look(struct lg_ruler *ruler, const struct lg_window *window, bool *do
 	struct lg_in_force state;
 	int64_t dropped;
 
-	if (lg_read_observer(&ruler->switcher, &state, err) || check_alone(ruler, &state, window->requests, err))
+	if (lg_read_observer(&ruler->switcher, &state, err) || check_alone(ruler, &state, window->awaited, err))
 		return err->code;
 	if (state.failed > 0)
 		return kt_fail(err, KT_EPLUGIN,
@@ -149,9 +149,9 @@ static int look(struct lg_ruler *ruler, const struct lg_window *window, bool *do
 		return kt_fail(err, KT_EPEER, "the queue of observer \"%s\" overflowed and dropped %lld requests: "
 			       "lower --rate, or raise the broker config observer.queue.entries", state.classes,
 			       (long long)dropped);
-	*done = state.waiting == 0 && state.seen - ruler->now.seen + dropped >= window->requests;
+	*done = state.waiting == 0 && state.seen - ruler->now.seen + dropped >= window->awaited;
 	ruler->dropped += *done ? dropped : 0;
-	return *done ? check_foreign(ruler, state.seen - ruler->now.seen + dropped, window->requests, err) : 0;
+	return *done ? check_foreign(ruler, state.seen - ruler->now.seen + dropped, window->answered, err) : 0;
 }
 
 /* Adds what the broker uses until its observers are done. What it takes to answer whether they are is not in it. */
@@ -222,11 +222,6 @@ static int check_exhaustion(const struct lg_side *side, const struct lg_broker *
 	return 0;
 }
 
-static struct lg_feed *feed_of(struct lg_blocks *blocks)
-{
-	return blocks->traffic ? &blocks->traffic->feed : &blocks->feed;
-}
-
 /* One cluster gets the same connections for A and B, and so the same network threads. */
 static struct lg_sender **sender_of(struct lg_ruler *ruler, int which)
 {
@@ -237,7 +232,10 @@ static int send_window(struct lg_ruler *ruler, int which, struct lg_window *wind
 {
 	struct lg_blocks *blocks = ruler->sides[which].blocks;
 
-	lg_sender_run(*sender_of(ruler, which), feed_of(blocks), window, err);
+	if (blocks->traffic)
+		lg_traffic_measure(blocks->traffic, window, err);
+	else
+		lg_sender_run(*sender_of(ruler, which), &blocks->feed, window, err);
 	blocks->throttled |= blocks->traffic && blocks->traffic->throttled;
 	blocks->got_invalid_record |= blocks->traffic && blocks->traffic->got_invalid_record;
 	return err->code;
@@ -259,6 +257,10 @@ int lg_ruler_measure(struct lg_ruler *ruler, int which, struct lg_window *window
 		return err->code;
 	add_when_quiet(ruler, which, from, ruler->queued ? QUIET : 0);
 	side->requests += window->requests;
+	if (which == LG_A && window->rate > 0) {
+		ruler->arrivals += window->requests;
+		ruler->answered += window->answered;
+	}
 	if (side->brokers->failure.code)
 		return kt_fail(err, side->brokers->failure.code, "%s", side->brokers->failure.text);
 	LG_FOR_BROKERS (broker, side->brokers)
@@ -303,7 +305,10 @@ static int open_traffic(struct lg_ruler *ruler, int which, struct kt_err *err)
 				 LG_CONFIG_OWN, &ruler->arena, &spec.configs, err) ||
 	     lg_traffic_open(&spec, &blocks->traffic, err)))
 		return err->code;
-	return *sender_of(ruler, which) ? 0 : lg_sender_new(&sending, feed_of(blocks), sender_of(ruler, which), err);
+	ruler->connections = blocks->traffic ? blocks->traffic->connections : ruler->spec->connections;
+	if (blocks->traffic || *sender_of(ruler, which))
+		return 0;
+	return lg_sender_new(&sending, &blocks->feed, sender_of(ruler, which), err);
 }
 
 /* Threads that start with the first requests are found too. */

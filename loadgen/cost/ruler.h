@@ -45,6 +45,8 @@ struct lg_ruler {
 	int64_t sent, foreign;         /* requests of the windows, and those that a fakebroker has seen beyond them */
 	int64_t dropped;               /* exchanges that found a queue full at maximum throughput */
 	bool short_of_memory;          /* B leaks so fast that further requests must be few */
+	int connections;
+	int64_t arrivals, answered;    /* in A's paced windows */
 	double rate;                   /* of paced windows: the spec's, unless it was lowered */
 	struct lg_cost_progress progress;
 	int64_t reset_at;

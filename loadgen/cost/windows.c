@@ -70,6 +70,7 @@ static int warm_up(struct experiment *experiment, struct kt_err *err)
 	    lg_choose_rate(ruler, experiment->cost, &experiment->trial_cpu, err))
 		return err->code;
 	experiment->cost->rate = ruler->rate;
+	experiment->cost->connections = ruler->connections;
 	experiment->slices = lg_round_slices(ruler);
 	return lg_ruler_reset(ruler, err);
 }
@@ -411,7 +412,7 @@ static void compare_apis(const struct experiment *experiment, struct kt_err *err
 		size_t n = strlen(missing);
 
 		compare_api(experiment, (enum lg_api)api, &cost->apis[api], err);
-		if (cost->apis[api].share > 0 || !lg_traffic_sends(traffic, (enum lg_api)api))
+		if (cost->apis[api].share > 0 || lg_traffic_share(traffic, (enum lg_api)api) == 0)
 			continue;
 		snprintf(missing + n, sizeof missing - n, "%s%s", n > 0 ? ", " : "", kw_api_name(lg_api_keys[api]));
 		matters |= lg_traffic_share(traffic, (enum lg_api)api) * cost->rate >= 1;
@@ -467,7 +468,6 @@ static json_t *latency_json(const struct experiment *experiment, int role, struc
 
 static json_t *details_json(const struct experiment *experiment, struct kt_err *err)
 {
-	const struct lg_cost_spec *spec = experiment->ruler->spec;
 	json_t *windows = json_array();
 
 	for (size_t i = 0; i < experiment->n; i++) {
@@ -479,8 +479,8 @@ static json_t *details_json(const struct experiment *experiment, struct kt_err *
 		}
 	}
 	return json_pack("{s:f, s:i, s:i, s:f, s:o, s:{s:o, s:o}}", "rate", experiment->ruler->rate, "connections",
-			 spec->connections, "rounds", (int)experiment->n, "window", experiment->window, "windows",
-			 windows, "latencyNs", "a", latency_json(experiment, LG_A, err), "b",
+			 experiment->ruler->connections, "rounds", (int)experiment->n, "window", experiment->window,
+			 "windows", windows, "latencyNs", "a", latency_json(experiment, LG_A, err), "b",
 			 latency_json(experiment, LG_B, err));
 }
 

@@ -57,6 +57,7 @@ static int read_batch(struct lg_cursor *cursor, const struct kw_FetchResponse_Pa
 			       "cannot read a record batch: the batch is too large, or loadgen is out of memory");
 	if (rc)
 		skip_damaged(cursor, batch, "the records of the batch cannot be decoded");
+	cursor->markers += (batch->attributes & KW_A_CONTROL) && batch->baseOffset >= cursor->position;
 	if (cursor->control_type == KW_CONTROL_ABORT)
 		kc_end_aborted(data, batch);
 	cursor->position = MAX(cursor->position, batch->baseOffset + batch->lastOffsetDelta + 1);

@@ -19,6 +19,7 @@ struct lg_cursor {
 	/* Called for each offset of a batch that cannot be trusted. */
 	void (*damaged)(void *arg, int64_t offset, const char *why);
 	int64_t bytes, records; /* of the batches that were read, including markers and aborted ones */
+	int64_t markers;	/* that it has passed */
 
 	/* private */
 	const struct kw_batch *batch;

@@ -108,7 +108,7 @@ static int64_t send_requests(struct lg_fetcher *fetcher)
 		fetcher->offered = p;
 		if (now < broker->ready_at)
 			next = MIN(next, broker->ready_at);
-		else if (lg_sender_reach(fetcher->base.sender, broker->node))
+		else if (lg_sender_reach(fetcher->base.sender, broker->node, 0))
 			lg_sender_offer(fetcher->base.sender, now);
 	}
 	return next;

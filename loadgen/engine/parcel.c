@@ -243,14 +243,19 @@ static bool is_unsure(int code)
 	return code == KW_ERR_UNKNOWN_SERVER_ERROR || (lg_code_retriable(code) && code != KW_ERR_NOT_ENOUGH_REPLICAS);
 }
 
+enum lg_fate lg_fate_of_response(int code)
+{
+	/* no refusal was due, but it is one: nothing of the batch may be in the log */
+	if (code == RD_KAFKA_RESP_ERR_INVALID_RECORD)
+		return LG_REFUSED;
+	return is_unsure(code) ? LG_UNKNOWN : LG_FAILED;
+}
+
 static enum lg_fate fate_of(const struct lg_parcel *parcel, const struct lg_answer *answer, int32_t index)
 {
 	if (parcel->illegal && answer->code == parcel->illegal->code)
 		return is_bad(parcel, index) ? LG_REFUSED : LG_REFUSED_WITH_BATCH;
-	/* no refusal was due, but it is one: nothing of the batch may be in the log */
-	if (answer->code == RD_KAFKA_RESP_ERR_INVALID_RECORD)
-		return LG_REFUSED;
-	return is_unsure(answer->code) ? LG_UNKNOWN : LG_FAILED;
+	return lg_fate_of_response(answer->code);
 }
 
 struct lg_span lg_parcel_span(const struct lg_parcel *parcel)

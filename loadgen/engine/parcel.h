@@ -56,6 +56,8 @@ struct lg_answer {
 	char text[LG_OUTCOME_TEXT];           /* the broker's words, and if not expected what was expected */
 };
 
+/* What an error that was not expected says about the records. */
+enum lg_fate lg_fate_of_response(int code);
 /* Judges the answer without settling anything; now is the time of its arrival. */
 void lg_parcel_judge(const struct lg_parcel *parcel,
 		     const struct kw_ProduceResponse_PartitionProduceResponse *partition, struct lg_answer *answer);

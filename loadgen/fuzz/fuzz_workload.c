@@ -6,24 +6,21 @@ FUZZ_TARGET
 
 static void check_bounds(const struct lg_workload *workload)
 {
-	int clients = workload->transactions.clients + workload->rebalances.clients, groups = clients;
-
-	FUZZ_CHECK(workload->nproducers <= KW_WORKLOAD_CLASSES && workload->nconsumers <= KW_WORKLOAD_CLASSES);
+	FUZZ_CHECK(workload->totals.clients > 0 && workload->totals.groups <= KW_WORKLOAD_GROUPS);
+	FUZZ_CHECK(workload->totals.partitions <= KW_WORKLOAD_PARTITIONS);
+	FUZZ_CHECK(workload->rate > 0 && lg_workload_scheduled(workload) <= 1.001 * workload->rate);
 	for (int i = 0; i < workload->nproducers; i++) {
 		const struct lg_producer_class *class = &workload->producers[i];
+		int pool = lg_pool_size(workload, class->pool);
 
-		FUZZ_CHECK(class->topics <= workload->topics && class->partitions <= workload->partitions);
-		clients += class->clients;
+		FUZZ_CHECK(class->topics <= pool && class->topics_each <= pool);
+		FUZZ_CHECK(class->is_idempotent ? class->acks == -1 : !class->transaction);
 	}
 	for (int i = 0; i < workload->nconsumers; i++) {
 		const struct lg_consumer_class *class = &workload->consumers[i];
 
-		FUZZ_CHECK(class->topics <= workload->topics && class->members <= class->topics * workload->partitions);
-		clients += class->groups * class->members;
-		groups += class->groups;
+		FUZZ_CHECK(class->topics_each > 0 && class->topics_each <= lg_pool_size(workload, class->pool));
 	}
-	FUZZ_CHECK(clients > 0 && clients == workload->clients);
-	FUZZ_CHECK(groups == workload->groups && groups <= KW_WORKLOAD_GROUPS);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

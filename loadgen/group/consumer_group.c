@@ -241,5 +241,10 @@ int lg_consumer_group_delete(const struct lg_consumer_group *group, struct kt_er
 
 	for (int i = 0; i < doomed.nmembers; i++)
 		members[i] = kw_str(group->former[i]);
-	return lg_group_delete(lg_plan_brokers(plan), &plan->login, &doomed, kc_now_ms() + DELETION_MS, err);
+	struct kc_cluster *cluster;
+
+	if (kc_cluster_new(lg_plan_brokers(plan), LG_CLIENT_ID, &plan->login, &cluster, err) == 0)
+		lg_group_delete(cluster, &doomed, kc_now_ms() + DELETION_MS, err);
+	kc_cluster_free(cluster);
+	return err->code;
 }

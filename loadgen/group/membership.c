@@ -64,20 +64,14 @@ static void assign_all(struct lg_member *member, const struct kw_JoinGroupRespon
 
 static void take_assignment(struct lg_member *member, struct kw_bytes bytes, int64_t asked)
 {
-	const struct kw_ConsumerProtocolAssignment *assignment;
+	const struct kw_ConsumerProtocolAssignment *assignment = lg_consumer_assignment_decode(bytes, &member->arena);
 	bool *assigned = new_assignment(member);
-	const size_t prefix = sizeof(int16_t);
-	void *decoded;
-	size_t used;
 
 	member->joined = true;
-	if (!assigned || bytes.n < (int32_t)prefix ||
-	    kw_decode(&kw_msg_ConsumerProtocolAssignment, 0, bytes.p + prefix, (size_t)bytes.n - prefix, &member->arena,
-		      &decoded, &used, NULL)) {
+	if (!assigned || !assignment) {
 		lg_history_error(&member->group->history, "SyncGroup", "no valid assignment");
 		return;
 	}
-	assignment = decoded;
 	for (int32_t t = 0; t < assignment->assignedPartitions.n; t++)
 		add_partitions(member, assigned, assignment->assignedPartitions.v[t].partitions.v,
 			       assignment->assignedPartitions.v[t].partitions.n);

@@ -31,18 +31,29 @@ static bool continues(const struct lg_extent *last, const struct lg_extent *next
 	       (last->second == next->second || last->count < MIN_DATED);
 }
 
+/* Acknowledgements on different connections arrive in any order, so one may close a gap. */
+static void join_next(struct lg_extents *extents, size_t at)
+{
+	if (at + 1 == extents->n || !continues(&extents->v[at], &extents->v[at + 1]))
+		return;
+	extents->v[at].count += extents->v[at + 1].count;
+	memmove(&extents->v[at + 1], &extents->v[at + 2], (--extents->n - at - 1) * sizeof *extents->v);
+}
+
 bool lg_extents_add(struct lg_extents *extents, const struct lg_extent *added)
 {
 	size_t at = upper_bound(extents, false, added->sequence);
 
 	if (at > 0 && continues(&extents->v[at - 1], added)) {
 		extents->v[at - 1].count += added->count;
+		join_next(extents, at - 1);
 		return true;
 	}
 	if (!KT_RESERVE(extents->v, extents->capacity, extents->n + 1))
 		return false;
 	memmove(&extents->v[at + 1], &extents->v[at], (extents->n++ - at) * sizeof *added);
 	extents->v[at] = *added;
+	join_next(extents, at);
 	return true;
 }
 

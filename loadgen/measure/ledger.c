@@ -98,6 +98,7 @@ void lg_ledger_free(struct lg_ledger *ledger)
 		free(ledger->pages[i].extents.v);
 		free(ledger->pages[i].live.v);
 		free(ledger->pages[i].in_doubt.v);
+		free(ledger->pages[i].skips.v);
 	}
 	free(ledger->pages);
 	free(ledger);
@@ -191,11 +192,11 @@ static void compare_passes(struct page *page, enum lg_pass which, int64_t sequen
 	else if (!(page->entries[sequence] & SEEN(LG_LIVE)))
 		page->inconsistent += offset >= page->live_from && offset < page->live_to &&
 				      (page->entries[sequence] & FATE) != LG_ABORTED;
-	else if (page->passes[LG_LIVE].duplicated == 0 && offset < page->live_to)
+	else if (page->passes[LG_LIVE].duplicated == 0 && (offset < page->live_to || page->has_groups))
 		page->inconsistent += !is_in_place(&page->live, sequence, offset);
 }
 
-static void page_see(struct page *page, enum lg_pass which, int64_t sequence, int64_t offset)
+void lg_page_see(struct page *page, enum lg_pass which, int64_t sequence, int64_t offset)
 {
 	struct pass *pass = &page->passes[which];
 	struct lg_sighting sighting = {.pass = which, .sequence = sequence, .offset = offset};
@@ -215,7 +216,7 @@ static void page_see(struct page *page, enum lg_pass which, int64_t sequence, in
 		lg_page_note(page, LG_FINDING(duplicated), sighting);
 	} else {
 		/* a write that was given up may arrive at any later time */
-		if (sequence < pass->highest && (*entry & FATE) != LG_UNKNOWN) {
+		if (sequence < pass->highest && (*entry & FATE) != LG_UNKNOWN && !page->has_groups) {
 			pass->reordered++;
 			lg_page_note(page, LG_FINDING(reordered), sighting);
 		}
@@ -238,7 +239,7 @@ void lg_ledger_see(struct lg_ledger *ledger, enum lg_pass pass, int32_t partitio
 	if (partition < 0 || partition >= ledger->npartitions)
 		return;
 	page = lock_page(ledger, partition);
-	page_see(page, pass, sequence, offset);
+	lg_page_see(page, pass, sequence, offset);
 	pthread_mutex_unlock(&page->lock);
 }
 
@@ -297,12 +298,15 @@ void lg_ledger_explain(struct lg_ledger *ledger, int32_t partition, lg_absence_f
 		absence = explain(arg, i, lg_extents_find(&page->extents, i));
 		page->expired += absence == LG_EXPIRED;
 		page->compacted += absence == LG_COMPACTED;
+		page->lost_with_leader += absence == LG_LOST_WITH_LEADER;
 		if (absence != LG_LOST)
-			page->entries[i] |= ACCOUNTED;
+			page->entries[i] |= ACCOUNTED | (absence == LG_LOST_WITH_LEADER ? UNREPLICATED : 0);
 		else
 			lg_page_note(page, LG_FINDING(lost),
 				     (struct lg_sighting){.pass = LG_FINAL, .sequence = i, .is_absence = true});
 	}
+	if (page->lost_with_leader > 0)
+		lg_page_forget_unreplicated(page);
 	pthread_mutex_unlock(&page->lock);
 }
 
@@ -317,7 +321,7 @@ void lg_ledger_each_aborted_visible(struct lg_ledger *ledger,
 
 			if ((page->entries[i] & FATE) == LG_ABORTED &&
 			    ((page->entries[i] & (SEEN(LG_LIVE) | SEEN(LG_FINAL))) ||
-			     (page->marks && (page->marks[i] & PROBED))) &&
+			     (probes_of(page, i) & PROBED)) &&
 			    (extent = lg_extents_find(&page->extents, i)))
 				visit(arg, partition, extent->offset + (i - extent->sequence));
 		}
@@ -371,7 +375,7 @@ void lg_ledger_tally(struct lg_ledger *ledger, int32_t partition, bool with_read
 		.unsent_present = MAX(live->unsent_present, final->unsent_present),
 		.corrupt = MAX(live->corrupt, final->corrupt),
 		.inconsistent = MAX(page->inconsistent - live->corrupt, 0),
-		.expired = page->expired, .compacted = page->compacted,
+		.expired = page->expired, .compacted = page->compacted, .lost_with_leader = page->lost_with_leader,
 	};
 	for (int64_t i = 0, n; i < page->n; i += n) {
 		n = run_length(page, i);

@@ -62,7 +62,8 @@ const char *lg_guarantee_text(const struct lg_guarantee *guarantee);
 	X(unsent_present, "neverSentButPresent", "never sent but present", true)            \
 	X(unacked_present, "unacknowledgedButPresent", "unacknowledged but present", false) \
 	X(expired, "expired", "expired", false)                                             \
-	X(compacted, "compacted", "compacted", false)
+	X(compacted, "compacted", "compacted", false)                                       \
+	X(lost_with_leader, "lostWithLeader", "lost with their leader (acks=1)", false)
 
 #define LG_FINDING(member) LG_FINDING_##member
 enum lg_finding {
@@ -158,15 +159,38 @@ int64_t lg_ledger_acked_end(struct lg_ledger *ledger, int32_t partition, bool tr
 /* The acknowledged offsets; only once the phase has ended. */
 const struct lg_extents *lg_ledger_extents(const struct lg_ledger *ledger, int32_t partition);
 
-enum lg_absence { LG_LOST, LG_EXPIRED, LG_COMPACTED };
+enum lg_absence { LG_LOST, LG_EXPIRED, LG_COMPACTED, LG_LOST_WITH_LEADER };
 /* extent is NULL if no offset was acknowledged for the record. */
 typedef enum lg_absence lg_absence_fn(void *arg, int64_t sequence, const struct lg_extent *extent);
-/* After the final read: asks, in sequence order, why each record that should be in the log is missing. */
+/* After the final read: asks, in sequence order, why each record that should be in the log is missing. One that was lost
+ * with its leader loses its acknowledged offset too. */
 void lg_ledger_explain(struct lg_ledger *ledger, int32_t partition, lg_absence_fn *explain, void *arg);
 
 /* Visits the acknowledged offset of each aborted record that a consumer received. */
 void lg_ledger_each_aborted_visible(struct lg_ledger *ledger,
 				    void (*visit)(void *arg, int32_t partition, int64_t offset), void *arg);
+
+/* ---- the ledger of a workload ---- */
+
+/* Before the first record, instead of lg_ledger_expect(). It takes a second byte per record. The order of a partition's
+ * records is then left to lg_ledger_note_reordered(). */
+void lg_ledger_expect_groups(struct lg_ledger *ledger);
+/* Like lg_ledger_open(), for a class of producers with a number below 64. */
+int64_t lg_ledger_open_as(struct lg_ledger *ledger, int32_t partition, int32_t n, int writer, bool is_transactional);
+void lg_ledger_note_reordered(struct lg_ledger *ledger, int32_t partition, int64_t sequence, int64_t offset);
+void lg_ledger_note_new_leader(struct lg_ledger *ledger, int32_t partition);
+/* A group has received a record. */
+void lg_ledger_consume(struct lg_ledger *ledger, int32_t partition, int64_t sequence, int64_t offset);
+/* A group has passed these offsets without receiving a record. False when memory is exhausted. */
+bool lg_ledger_skip(struct lg_ledger *ledger, int32_t partition, int64_t from, int64_t to);
+
+/* These are for the final read, and take no lock. */
+
+/* Call it for each record, in the order of the offsets. `sequence` is -1 for one of another worker. */
+void lg_ledger_check_skips(struct lg_ledger *ledger, int32_t partition, int64_t sequence, int64_t offset);
+int lg_ledger_writer(const struct lg_ledger *ledger, int32_t partition, int64_t sequence);
+/* Whether the leader has changed since the record was sent, and no consumer has received it. */
+bool lg_ledger_may_be_unreplicated(const struct lg_ledger *ledger, int32_t partition, int64_t sequence);
 
 /* The comparison so far. Without a complete final read (with_readings false) nothing counts as lost. */
 void lg_ledger_tally(struct lg_ledger *ledger, int32_t partition, bool with_readings, struct lg_tally *tally);

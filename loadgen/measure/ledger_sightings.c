@@ -67,10 +67,10 @@ void lg_page_tally_marks(const struct page *page, struct lg_tally *tally)
 	if (tally->corrupt == 0 && page->first[LG_FINDING(corrupt)].at)
 		tally->corrupt = 1;
 	for (int64_t i = 0; page->marks && i < page->n; i++) {
-		unsigned entry = page->entries[i], mark = page->marks[i];
+		unsigned entry = page->entries[i], mark = probes_of(page, i);
 		enum lg_fate fate = entry & FATE;
 
-		tally->premature += (mark & PREMATURE) != 0;
+		tally->premature += (page->marks[i] & PREMATURE) != 0;
 		/* The final read shows that neither an abort nor compaction had removed the record. */
 		tally->misread += (mark & (PASSED_OVER | MOVED)) && (entry & IN_PLACE) && may_be_present(fate);
 		if (!(mark & PROBED) || (entry & (SEEN(LG_LIVE) | SEEN(LG_FINAL))))

@@ -25,7 +25,7 @@ int lg_load_init(struct lg_load *load, const struct lg_plan *plan, uint32_t numb
 	load->seed = plan->seed + number + ((uint64_t)plan->worker.index << 32);
 	load->topic = lg_topic_id(load->phase->topic);
 	load->timeline = json_array();
-	load->npartitions = load->topic_partitions = npartitions;
+	load->npartitions = npartitions;
 	load->wall_offset = lg_wall() - lg_now();
 	pthread_mutex_init(&load->lock, NULL);
 	lg_outcomes_init(&load->outcomes);
@@ -56,7 +56,7 @@ void lg_load_stamp(const struct lg_load *load, int32_t partition, int64_t sequen
 {
 	*stamp = (struct lg_stamp){
 		.run = load->run, .producer = load->number | (uint32_t)load->plan->worker.index << 16,
-		.topic = load->topics ? load->topic_ids[partition / load->topic_partitions] : load->topic,
+		.topic = load->slots ? load->slots[partition].topic_id : load->topic,
 		.partition = lg_load_partition(load, partition), .sequence = sequence,
 		.intended = intended + load->wall_offset,
 		.seed = lg_payload_seed(load->seed, partition, sequence),
@@ -182,14 +182,14 @@ static void note_progress(struct lg_load *load, const struct lg_span *span, int6
 	load->last_acked_due = MAX(load->last_acked_due, span->intended);
 }
 
-void lg_load_respond(struct lg_load *load, int64_t intended, int64_t sent, int64_t now)
+void lg_load_respond(struct lg_load *load, int64_t intended, int64_t sent, int64_t now, int32_t n)
 {
 	note_progress(load, &(struct lg_span){.n = 1, .intended = intended, .sent = sent}, now);
-	load->responses++;
+	load->responses += n;
 	if (load->ramp.slice_length == 0)
 		return;
 	pthread_mutex_lock(&load->lock);
-	lg_ramp_ack(&load->ramp, intended - load->started, now - load->started, 1);
+	lg_ramp_ack(&load->ramp, intended - load->started, now - load->started, n);
 	pthread_mutex_unlock(&load->lock);
 }
 

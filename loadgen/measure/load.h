@@ -42,6 +42,18 @@ struct lg_counters {
 
 enum { LG_NAMED_PAYLOADS = 20 };
 
+/* A partition of a workload. */
+struct lg_load_slot {
+	const char *topic;
+	uint32_t topic_id;           /* lg_topic_id() */
+	int32_t partition, npartitions;
+};
+
+struct lg_writer {
+	const struct lg_shape *shape;
+	int64_t lost_with_leader;    /* records */
+};
+
 struct lg_load {
 	const struct lg_plan *plan;
 	const struct lg_phase *phase;
@@ -60,19 +72,20 @@ struct lg_load {
 	size_t accepted[LG_NAMED_PAYLOADS], naccepted; /* indices of the first ones that the broker accepted */
 	int64_t wall_offset;         /* lg_wall() - lg_now() */
 	int32_t npartitions;         /* with a workload: of all topics, numbered through them */
-	int32_t topic_partitions;    /* of one topic */
-	const struct kw_str *topics; /* of a workload, or NULL */
-	const uint32_t *topic_ids;   /* lg_topic_id() of those */
+	const struct lg_load_slot *slots;   /* those of a workload, or NULL */
+	struct lg_writer writers[KW_WORKLOAD_CLASSES + 1];   /* its classes of producers */
 	struct lg_ledger *ledger;
 	struct lg_journal journal;
 	struct lg_meter meter;
 	struct lg_outcomes outcomes;
 	struct lg_counters counters;
-	_Atomic int64_t responses;   /* to a workload's requests */
+	_Atomic int64_t responses;   /* to a workload's requests, in the unit of its rate */
 	_Atomic int64_t lag;         /* records that a workload's groups have yet to read */
 	_Atomic int64_t pending_since;   /* a workload's requests that were due earlier are settled */
 	int64_t wrong_commits;     /* partitions of a workload whose groups lack the committed offset */
 	char wrong_commit[400];    /* the first of them, in words */
+	int64_t starved;           /* partitions whose records a broker withheld from a group until the end */
+	char starvation[520];      /* the first of them, or else one that got none for another reason; or "" */
 	/* set by the engine */
 	struct lg_guarantee guarantee;
 	bool idempotent;             /* a retry may then be acknowledged without an offset */
@@ -109,12 +122,19 @@ struct lg_span {
 /* The topic of one of the load's partitions, and its number in that topic. */
 static inline const char *lg_load_topic(const struct lg_load *load, int32_t partition)
 {
-	return load->topics ? load->topics[partition / load->topic_partitions].s : load->phase->topic;
+	return load->slots ? load->slots[partition].topic : load->phase->topic;
 }
 
 static inline int lg_load_partition(const struct lg_load *load, int32_t partition)
 {
-	return load->topics ? partition % load->topic_partitions : partition;
+	return load->slots ? load->slots[partition].partition : partition;
+}
+
+/* What the record with this sequence number looks like. Only for the final read. */
+static inline const struct lg_shape *lg_load_shape(const struct lg_load *load, int32_t partition, int64_t sequence)
+{
+	return load->slots ? load->writers[lg_ledger_writer(load->ledger, partition, sequence)].shape
+			   : &load->phase->shape;
 }
 
 /* The stamp of the record with this sequence number. */
@@ -137,8 +157,9 @@ void lg_load_discard(struct lg_load *load, const struct lg_span *span, enum lg_f
 bool lg_load_excuse(struct lg_load *load, const struct lg_span *span, enum lg_fate fate);
 /* Settles records that were acknowledged at `offset` and the following ones, or LG_NO_OFFSET. KT_ENOMEM. */
 int lg_load_ack(struct lg_load *load, const struct lg_span *span, int64_t offset, int64_t now);
-/* A workload's latencies and rates are those of its requests: call this for each response. */
-void lg_load_respond(struct lg_load *load, int64_t intended, int64_t sent, int64_t now);
+/* A workload's latencies and rates are those of its scheduled requests: call this for each response, which
+ * counts n times for the rate. */
+void lg_load_respond(struct lg_load *load, int64_t intended, int64_t sent, int64_t now, int32_t n);
 /* Counts a response. An error that the phase allows counts as expected. */
 void lg_load_outcome(struct lg_load *load, const struct lg_illegal *illegal, int code, bool expected, const char *text);
 /* A write that has been waiting since then has no leader that could take it. */

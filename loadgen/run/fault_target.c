@@ -46,7 +46,7 @@ static int find_replica(struct lookup *lookup, struct kt_err *err)
 	if (lookup->fault->latest > 0)
 		index %= written_partitions(load);
 	if (index >= load->npartitions)
-		return kt_fail(err, KT_EUSAGE, "topic %s%s has no partition %d", topic, load->topics ? "-*" : "",
+		return kt_fail(err, KT_EUSAGE, "topic %s%s has no partition %d", topic, load->slots ? "-*" : "",
 			       (int)index);
 	topic = lg_load_topic(load, index);
 	index = lg_load_partition(load, index);

@@ -61,9 +61,9 @@ static void report_target(const struct lg_run_phase *run_phase, FILE *out)
 
 	if (workload) {
 		lg_printf(out, "\nphase %s: workload %s, ", phase->name, workload->name);
-		fprintf(out, "clients %d, groups %d, connections %d\n", workload->clients, workload->groups,
-			run_phase->workload->connections);
-		fprintf(out, "  topics       %-10d %s-*, partitions %d, replication factor %d\n", workload->topics,
+		fprintf(out, "clients %d, groups %d, connections %d\n", workload->totals.clients,
+			workload->totals.groups, run_phase->workload->traffic->connections);
+		fprintf(out, "  topics       %-10d %s-*, partitions %d, replication factor %d\n", workload->totals.topics,
 			phase->topic, (int)load->npartitions, run_phase->workload->traffic->replication_factor);
 		return;
 	}

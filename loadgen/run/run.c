@@ -60,7 +60,7 @@ static int prepare_topics(struct lg_run *run, struct kt_err *err)
 	int rc;
 
 	for (int i = 0; i < run->plan->nphases; i++)
-		most += run->plan->phases[i].workload ? (size_t)run->plan->phases[i].workload->topics : 1;
+		most += run->plan->phases[i].workload ? (size_t)run->plan->phases[i].workload->totals.topics : 1;
 	run->topics = calloc(most, sizeof *run->topics);
 	if (!run->topics)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
@@ -140,7 +140,7 @@ static int add_to_reader(struct lg_reader *reader, const struct lg_run_topic *to
 
 void lg_run_update_cleanup(const struct lg_run *run, struct lg_run_topic *topic)
 {
-	if (topic->first_slot > 0)
+	if (topic->is_like_last)
 		topic->cleanup = topic[-1].cleanup;
 	else
 		lg_cleanup_update(&topic->cleanup, run->plan, topic->name);
@@ -186,6 +186,7 @@ static void verify(struct lg_run *run)
 	lg_sleep_until(run->start + (int64_t)(at * 1e9));
 	if (lg_stopped())
 		lg_run_doubt(run, "the run was stopped");
+	lg_workloads_look_up(run);
 	lg_run_verify(run);
 	lg_groups_check(run);
 }
@@ -348,7 +349,7 @@ static void take_lease(struct lg_run *run)
 		if (!phase->workload)
 			continue;
 		spec.base = LG_CLIENT_ID;
-		spec.replication_factor = phase->workload->replication_factor;
+		spec.replication_factor = phase->workload->topics->replication_factor;
 		spec.configs = phase->topic_configs;
 	}
 	if ((spec.base || has_groups || spec.is_exclusive) && lg_lease_take(&run->lease, spec, &warning) &&
@@ -455,7 +456,8 @@ int64_t lg_run_violations(const struct lg_run *run)
 
 		lg_run_tally(run, i, -1, &tally);
 		n += load->outcomes.unexpected + lg_tally_violations(&tally, &load->guarantee);
-		n += load->wrong_commits + lg_load_too_unavailable(load) + lg_groups_violations(&run->phases[i], NULL);
+		n += load->wrong_commits + load->starved;
+		n += lg_load_too_unavailable(load) + lg_groups_violations(&run->phases[i], NULL);
 	}
 	for (size_t i = 0; i < run->nlogs; i++)
 		n += lg_log_violations(&run->logs[i]);

@@ -53,6 +53,7 @@ struct lg_run_topic {
 	struct lg_cleanup cleanup;
 	struct lg_load *owner;       /* of the workload that has created it, or NULL; the live reader leaves it out */
 	int32_t first_slot;          /* the number that its partition 0 has in a ledger */
+	bool is_like_last;           /* it has the configs of the topic before it */
 };
 
 struct lg_run_phase {
@@ -107,7 +108,7 @@ void lg_run_fini(struct lg_run *run);
 void lg_run_doubt(struct lg_run *run, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* The phase of a stamp's producer, if it sends to this topic; else NULL. */
 struct lg_load *lg_run_load_of(const struct lg_run *run, uint32_t producer, uint32_t topic);
-/* Reads the configs that remove records. A workload's topics are alike, so call this for them in order. */
+/* Reads the configs that remove records. Call this for a workload's topics in order. */
 void lg_run_update_cleanup(const struct lg_run *run, struct lg_run_topic *topic);
 /* Reads everything that the run wrote once more, and stops the live reader (verify.c). */
 void lg_run_verify(struct lg_run *run);

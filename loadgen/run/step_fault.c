@@ -169,7 +169,7 @@ static void await_isrs(const struct injection *injection, const struct lg_load *
 		const char *topic = lg_load_topic(load, first);
 
 		if (lg_node_is_in_sync(load->plan, topic, injection->node.id))
-			first += load->topic_partitions;
+			first += load->slots ? load->slots[first].npartitions : load->npartitions;
 		else if (lg_now() < deadline)
 			lg_pause(POLL_INTERVAL);
 		else

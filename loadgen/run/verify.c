@@ -28,7 +28,7 @@ struct verifier {
 	bool keeps_keys;
 	struct lg_key_offsets keys;
 	struct lg_load *load; /* whose missing records are being explained */
-	int64_t expired, superseded;
+	int64_t expired, superseded, lost_with_leader;
 	int64_t youngest_expired; /* its age in ms */
 };
 
@@ -121,7 +121,7 @@ static bool may_compact(const struct verifier *verifier)
 static bool keys_may_repeat(const struct verifier *verifier)
 {
 	for (struct lg_load *load = NULL; (load = next_load(verifier, load));)
-		if (load->phase->shape.key_mode == LG_KEY_COUNT)
+		if (load->phase->shape.key_mode == LG_KEY_COUNT || load->phase->workload)
 			return true;
 	return verifier->run->plan->worker.count == 0;
 }
@@ -132,7 +132,7 @@ static int on_record(void *arg, int64_t offset, const struct kw_batch *batch, co
 	struct lg_log_check *log = verifier->log;
 	struct lg_received received = lg_received_in(verifier->topic_id, log->partition, batch, record);
 	char damage[LG_DAMAGE_TEXT] = LG_NOT_SENT_TEXT;
-	struct lg_load *load = NULL;
+	struct lg_load *load = NULL, *owner = verifier->topic->owner;
 	struct lg_stamp stamp;
 	enum lg_payload_state state = lg_record_check(&received, verifier->run->id, &stamp, damage);
 
@@ -149,13 +149,16 @@ static int on_record(void *arg, int64_t offset, const struct kw_batch *batch, co
 		load->counters.stored_compressed++;
 	if (load && state == LG_PAYLOAD_INTACT)
 		lg_added_headers_count(&verifier->run->added_headers, record, &stamp);
-	if (state == LG_PAYLOAD_CORRUPT || (!load && verifier->topic->owner))
+	if (owner)
+		lg_ledger_check_skips(owner->ledger, verifier->slot, load ? stamp.sequence : -1, offset);
+	if (state == LG_PAYLOAD_CORRUPT || (!load && owner && !owner->phase->workload->is_shared))
 		count_corrupt(verifier, load, offset, damage);
 	else if (load)
 		lg_ledger_see(load->ledger, LG_FINAL, verifier->slot, stamp.sequence, offset);
 	else
 		log->foreign++;
-	if (!verifier->keeps_keys || (load && load->phase->shape.key_mode == LG_KEY_SEQUENCE))
+	if (!verifier->keeps_keys ||
+	    (load && lg_load_shape(load, verifier->slot, stamp.sequence)->key_mode == LG_KEY_SEQUENCE))
 		return 0;
 	return lg_key_offsets_put(&verifier->keys, record->key, offset);
 }
@@ -165,10 +168,11 @@ static int on_record(void *arg, int64_t offset, const struct kw_batch *batch, co
 static bool is_superseded(const struct verifier *verifier, int64_t sequence, int64_t offset)
 {
 	const struct lg_load *load = verifier->load;
+	const struct lg_shape *shape = lg_load_shape(load, verifier->slot, sequence);
 	struct lg_draft draft;
 
 	lg_load_stamp(load, verifier->slot, sequence, 0, &draft.stamp);
-	lg_draft_key(&draft, &load->phase->shape, lg_spread(&load->phase->shape, verifier->topic->npartitions));
+	lg_draft_key(&draft, shape, lg_spread(shape, verifier->topic->npartitions));
 	return lg_key_offsets_get(&verifier->keys, draft.key) > MAX(offset, -1);
 }
 
@@ -201,6 +205,19 @@ static int64_t age_of(const struct verifier *verifier, const struct lg_extent *e
 	return lg_wall() / LG_MS + 1000 - (extent ? extent->second * INT64_C(1000) - slowest : verifier->run->began_ms);
 }
 
+/* A workload's producer with acks=1 has no promise that the next leader has its record. */
+static bool is_lost_with_leader(const struct verifier *verifier, int64_t sequence)
+{
+	struct lg_load *load = verifier->load;
+	int writer = lg_ledger_writer(load->ledger, verifier->slot, sequence);
+
+	if (!load->phase->workload || load->phase->workload->producers[writer].acks != 1 ||
+	    !lg_ledger_may_be_unreplicated(load->ledger, verifier->slot, sequence))
+		return false;
+	load->writers[writer].lost_with_leader++;
+	return true;
+}
+
 static enum lg_absence explain(void *arg, int64_t sequence, const struct lg_extent *extent)
 {
 	struct verifier *verifier = arg;
@@ -223,6 +240,10 @@ static enum lg_absence explain(void *arg, int64_t sequence, const struct lg_exte
 		verifier->expired++;
 		verifier->youngest_expired = age_of(verifier, extent);
 		return LG_EXPIRED;
+	}
+	if (is_lost_with_leader(verifier, sequence)) {
+		verifier->lost_with_leader++;
+		return LG_LOST_WITH_LEADER;
 	}
 	add_lost(verifier->run, &lost);
 	return LG_LOST;
@@ -268,6 +289,11 @@ static void on_ended(void *arg)
 	while (log->complete && (verifier->load = next_load(verifier, verifier->load)))
 		lg_ledger_explain(verifier->load->ledger, verifier->slot, explain, verifier);
 	lg_key_offsets_fini(&verifier->keys);
+	/* The new leader has rightly given the offsets of those records to others. */
+	if (verifier->lost_with_leader > 0) {
+		log->known_end = 0;
+		check_acks(verifier, &(struct lg_scan){0}, &(struct kt_err){0});
+	}
 }
 
 static int prepare_scan(struct verifier *verifier, struct kt_err *err)
@@ -370,7 +396,7 @@ static void finish_topic(struct lg_run *run, const struct lg_run_topic *topic, c
 	bool whole = !may_compact(&verifier);
 	struct lg_tally tally;
 
-	/* A workload's transaction has one batch, so it is never partly visible. */
+	/* A workload's transactions span topics, and those in doubt are not resolved. */
 	if (topic->owner)
 		return;
 	for (int32_t p = 0; p < topic->npartitions; p++)

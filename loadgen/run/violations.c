@@ -61,6 +61,9 @@ static void add_records(json_t *lines, const struct lg_run *run, int phase)
 	if (load->wrong_commits > 0)
 		add_line(lines, "%s: %" PRId64 " wrong committed offset%s; %s", load->phase->name, load->wrong_commits,
 			 plural(load->wrong_commits), load->wrong_commit);
+	if (load->starved > 0)
+		add_line(lines, "%s: consumers starved in %" PRId64 " partition%s; %s", load->phase->name,
+			 load->starved, plural(load->starved), load->starvation);
 }
 
 static void add_lost_ranges(json_t *lines, const struct lg_run *run, int phase)
@@ -71,11 +74,6 @@ static void add_lost_ranges(json_t *lines, const struct lg_run *run, int phase)
 	for (int i = 0; i < run->nlost && load->guarantee.kept; i++)
 		if (run->lost[i].phase == phase && shown++ < RANGES_SHOWN)
 			add_lost_range(lines, load, &run->lost[i]);
-	if (shown > 0 && load->phase->workload && load->phase->acks == 1)
-		add_line(lines,
-			 "%s: producers of the workload use acks=1, so a change of leaders can lose their "
-			 "records; to rule that out, set acks to all",
-			 load->phase->name);
 }
 
 static void add_log(json_t *lines, const struct lg_log_check *log)

@@ -18,8 +18,8 @@ start_cluster || exit 1
 more=(--rate 1000 --window 0.06 --rounds 8)
 expect 0 'an observer that is slow on commits and heartbeats' dose shape=group us=2000
 says '^workload mixed: 210 clients, 100 topics, 40 groups'
-holds "$result" '.apis | map_values(.share * 20 | round * 5) | .Produce == 45 and .Fetch == 40'
-holds "$result" '.apis.Heartbeat.p50.bNs > 2000000 and .comparisons[0].cpu.bNs > 180000'
+holds "$result" '.apis | map_values(.share * 20 | round * 5) | .Produce == 40 and (has("Fetch") | not)'
+holds "$result" '.apis.OffsetCommit.p50.bNs > 2000000 and .comparisons[0].cpu.bNs > 95000'
 
 more=(--max-growth 1000)
 expect 1 'a leak beyond --max-growth' dose shape=leak bytes=7000
@@ -60,7 +60,7 @@ check 'they ask for all topics' control_holds 'requests?api=Metadata' \
 	'any(.request | .body.topics == null and (.header.clientId | test("producer")))'
 
 # One client with a large share completes several cycles, also on a slow machine.
-jq '.connections = 1 | .reconnectEvery = 20 | .topics = 4 | (.transactions, .rebalances) = {clients: 1, share: 400}' \
+jq 'del(.rate) | .reconnectEvery = 20 | .topics[0].count = 4 | (.producers[2], .rebalances) += {clients: 1, rate: 2000}' \
 	fixtures/scenarios/workload-churn.json >"$dir/churn.json"
 expect 0 'transactions, rebalances and new connections' cost --workload "$dir/churn.json" --observer NoOpObserver
 saw() { check "$1 with $2" control_holds "requests?api=$1" "any(.response.body.errorCode == 0 and (.request | $2))"; }
@@ -108,7 +108,6 @@ done <<'EOF'
 {"producers": [{"share": 0}]}|has no producer or consumer requests
 {"producers": [{"share": 1, "partitions": 2}]}|partitions
 {"consumers": [{"fetch": 1, "heartbeat": 1, "members": 2}]}|must not exceed
-{"transactions": {"clients": 1, "share": 1}}|has no producer or consumer requests
 {"producer": []}|did you mean
 EOF
 expect 2 'rates out of order' cost --observer Dose --rate 2,1

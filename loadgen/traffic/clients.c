@@ -1,224 +1,182 @@
-/* Creates the clients of a workload, and the sources of their requests. */
-#include "loadgen/engine/txn_producer.h"
+/* Creates the clients and groups of a workload, and gives them their topics. */
+#include <stdlib.h>
+#include <sys/param.h>
+
 #include "loadgen/traffic/internal.h"
 
-static struct lg_source *add_source(struct lg_traffic *traffic, enum lg_api api, double share, int first, int n)
-{
-	struct lg_source *source = &traffic->sources[traffic->nsources];
+/* Deals the topics of a pool in turn. A class goes on where the last one with the same pool has stopped. */
+struct dealer {
+	lg_topic_set pool;
+	int32_t next;
+};
 
-	if (share == 0)
-		return NULL;
-	*source = (struct lg_source){.api = api, .until = share, .clients = traffic->clients + first, .nclients = n};
-	if (traffic->nsources++ > 0)
-		source->until += source[-1].until;
-	return source;
+struct layout {
+	struct lg_traffic *traffic;
+	struct lg_client *client; /* the next one */
+	struct lg_group *group;
+	struct dealer dealer;
+};
+
+static void *new_array(struct lg_traffic *traffic, int64_t n, size_t size)
+{
+	return kw_alloc(&traffic->arena, (size_t)n * size);
 }
 
-/* Returns the number of clients. */
-static int add_producers(struct lg_traffic *traffic, struct kt_err *err)
+static int32_t *deal(struct layout *layout, lg_topic_set pool, int n)
 {
+	struct lg_traffic *traffic = layout->traffic;
 	const struct lg_workload *workload = traffic->workload;
-	int n = 0, topic = 0;
+	struct dealer *dealer = &layout->dealer;
+	int32_t *topics = new_array(traffic, n, sizeof *topics);
 
-	for (int c = 0; c < workload->nproducers; c++) {
-		const struct lg_producer_class *class = &workload->producers[c];
-		struct lg_source *source = add_source(traffic, LG_PRODUCE, class->share, n, class->clients);
-
-		for (int i = 0; i < class->clients; i++, n++) {
-			traffic->clients[n] = (struct lg_client){.first_topic = topic, .ntopics = class->topics};
-			snprintf(traffic->clients[n].suffix, sizeof traffic->clients[n].suffix, "-producer-%d", n);
-			topic = (topic + class->topics) % workload->topics;
-		}
-		if (source)
-			lg_batches_prepare(traffic, source, class, err);
-	}
-	return n;
+	if (dealer->pool != pool)
+		*dealer = (struct dealer){.pool = pool};
+	for (int i = 0; topics && i < n; dealer->next = (dealer->next + 1) % workload->totals.topics)
+		if (lg_pool_has(pool, (int)(traffic->topics[dealer->next].class - workload->topics)))
+			topics[i++] = dealer->next;
+	return topics;
 }
 
-/* Deals the partitions of the group's topics to its members in turn. */
-static void assign(struct lg_traffic *traffic, struct lg_client *client, int member, int members)
+/* Numbers the partitions through these topics. */
+static int32_t *number_partitions(struct lg_traffic *traffic, const int32_t *topics, int32_t n)
 {
-	int partitions = traffic->workload->partitions, total = client->ntopics * partitions;
+	int32_t *firsts = topics ? new_array(traffic, n + 1, sizeof *firsts) : NULL;
 
-	client->assigned = kw_alloc(&traffic->arena, (size_t)(total / members + 1) * sizeof *client->assigned);
-	for (int i = member; i < total && client->assigned; i += members)
-		client->assigned[client->nassigned++] = (struct lg_assigned){
-			.topic = lg_client_topic(traffic, client, i / partitions), .partition = i % partitions};
+	for (int32_t t = 0; firsts && t < n; t++)
+		firsts[t + 1] = firsts[t] + traffic->topics[topics[t]].class->partitions;
+	return firsts;
 }
 
-static void add_consumers(struct lg_traffic *traffic, int n)
+/* Workers number their clients apart, so that a quota or a rule for one client id hits one client. */
+static struct lg_client *add_client(struct layout *layout, const char *role, int32_t *topics, int32_t ntopics)
 {
-	const struct lg_workload *workload = traffic->workload;
-	struct lg_group *group = traffic->groups;
-	int topic = 0;
+	const struct lg_worker *worker = &layout->traffic->spec.worker;
+	struct lg_client *client = layout->client++;
+	long long number = (client - layout->traffic->clients) * MAX(worker->count, 1) + worker->index;
 
-	for (int c = 0; c < workload->nconsumers; c++) {
-		const struct lg_consumer_class *class = &workload->consumers[c];
-
-		for (int api = 0; api < LG_APIS; api++)
-			add_source(traffic, (enum lg_api)api, class->shares[api], n, class->groups * class->members);
-		for (int g = 0; g < class->groups; g++) {
-			*group++ = (struct lg_group){.members = traffic->clients + n, .nmembers = class->members};
-			for (int member = 0; member < class->members; member++, n++) {
-				struct lg_client *client = &traffic->clients[n];
-
-				*client = (struct lg_client){.first_topic = topic, .ntopics = class->topics};
-				client->is_follower = member > 0;
-				snprintf(client->suffix, sizeof client->suffix, "-consumer-%d", n);
-				assign(traffic, client, member, class->members);
-			}
-			topic = (topic + class->topics) % workload->topics;
-		}
-	}
+	*client = (struct lg_client){.topics = topics, .ntopics = ntopics};
+	snprintf(client->suffix, sizeof client->suffix, "-%s-%lld", role, number);
+	return client;
 }
 
-/* These clients and their groups come last, followed by `later` others. */
-static struct lg_source *add_cycle(struct lg_traffic *traffic, const struct lg_cycle_class *class,
-				   const struct lg_cycle_step *cycle, int later)
+static void add_readings(struct lg_traffic *traffic, struct lg_group *group)
 {
-	const struct lg_workload *workload = traffic->workload;
-	int first = workload->clients - later - class->clients, first_group = workload->groups - later - class->clients;
-	struct lg_source *source = add_source(traffic, cycle->api, class->share, first, class->clients);
-
-	for (int i = 0; i < class->clients; i++) {
-		struct lg_client *client = &traffic->clients[first + i];
-
-		*client = (struct lg_client){.first_topic = i % workload->topics, .ntopics = 1};
-		snprintf(client->suffix, sizeof client->suffix, "-processor-%d", first + i);
-		assign(traffic, client, 0, 1);
-		traffic->groups[first_group + i] = (struct lg_group){.members = client, .nmembers = 1};
-	}
-	if (source)
-		source->cycle = cycle;
-	return source;
-}
-
-static void add_cycles(struct lg_traffic *traffic, struct kt_err *err)
-{
-	const struct lg_workload *workload = traffic->workload;
-	struct lg_source *transactions = add_cycle(traffic, &workload->transactions, lg_transaction_cycle(traffic),
-						   workload->rebalances.clients);
-
-	add_cycle(traffic, &workload->rebalances, lg_rebalance_cycle, 0);
-	if (!transactions)
+	group->first_readings = number_partitions(traffic, group->topics, group->ntopics);
+	if (!group->first_readings)
 		return;
-	lg_batches_prepare(traffic, transactions, &workload->transactional_writes, err);
-	for (int i = 0; i < transactions->nclients; i++) {
-		struct lg_transactor *transactor = kw_alloc(&traffic->arena, sizeof *transactor);
+	group->readings = new_array(traffic, lg_group_readings(group), sizeof *group->readings);
+	for (int32_t t = 0; group->readings && t < group->ntopics; t++)
+		for (int32_t i = group->first_readings[t]; i < group->first_readings[t + 1]; i++)
+			group->readings[i] = (struct lg_reading){.slot = traffic->topics[group->topics[t]].first_slot +
+									 i - group->first_readings[t],
+								 .committed = {-1, -1},
+								 .in_doubt = {INT64_MAX, -1},
+								 .committed_at = -1};
+}
 
-		if (!transactor)
-			return;
-		transactor->id = kw_sprintf(&traffic->arena, "%s-transactional-%d", traffic->prefix, i);
-		transactor->coordinator = lg_roles_add(&traffic->roles, KC_TRANSACTION_COORDINATOR, transactor->id);
-		transactions->clients[i].transactor = transactor;
+/* Its members are the clients from `first` on. */
+static struct lg_group *add_group(struct layout *layout, const struct lg_consumer_class *class, struct lg_client *first)
+{
+	struct lg_traffic *traffic = layout->traffic;
+	struct lg_group *group = layout->group++;
+
+	*group = (struct lg_group){.class = class, .topics = first->topics, .ntopics = first->ntopics};
+	group->id = kw_sprintf(&traffic->arena, "%s-group-%d", traffic->prefix, (int)(group - traffic->groups));
+	group->coordinator = lg_roles_add(&traffic->roles, KC_GROUP_COORDINATOR, group->id);
+	group->members = new_array(traffic, class->members, sizeof *group->members);
+	add_readings(traffic, group);
+	for (; !traffic->arena.failed && group->nmembers < class->members; group->nmembers++) {
+		struct lg_consumer *member = &group->members[group->nmembers];
+
+		*member = (struct lg_consumer){.client = &first[group->nmembers], .group = group, .may_fetch = true};
+		member->assigned = new_array(traffic, lg_group_readings(group), sizeof(struct lg_reading *));
+		member->client->consumer = member;
 	}
+	return group;
 }
 
-/* The clients from `first` on that can send a rare API. A client that repeats rebalances could send a SyncGroup of
- * an old generation. */
-static int count_senders(const struct lg_workload *workload, int api, int first)
+static bool add_producer(struct layout *layout, struct lg_source *source, int ntopics)
 {
-	return workload->clients - first - (api == LG_SYNC_GROUP ? workload->rebalances.clients : 0);
+	static const struct lg_consumer_class committer = {.members = 1, .is_classic = true};
+	const struct lg_producer_class *class = source->class;
+	struct lg_traffic *traffic = layout->traffic;
+	struct lg_client *client = add_client(layout, class->transaction ? "processor" : "producer",
+					      deal(layout, class->pool, ntopics), ntopics);
+	struct lg_producer *producer = client->producer = new_array(traffic, 1, sizeof *producer);
+
+	if (!producer || !(producer->first_streams = number_partitions(traffic, client->topics, ntopics)))
+		return false;
+	producer->source = source;
+	producer->step = class->is_idempotent ? LG_INITIALIZING : LG_IDLE;
+	producer->streams = calloc((size_t)producer->first_streams[ntopics], sizeof *producer->streams);
+	if (class->transaction) {
+		producer->transactional_id = kw_sprintf(&traffic->arena, "%s-transactional-%d", traffic->prefix,
+							(int)(client - traffic->clients));
+		producer->coordinator =
+			lg_roles_add(&traffic->roles, KC_TRANSACTION_COORDINATOR, producer->transactional_id);
+		producer->planned = new_array(traffic, (int64_t) class->topics * class->partitions, sizeof(void *));
+		producer->transaction = 1;
+	}
+	if (class->has_offsets)
+		add_group(layout, &committer, client);
+	return producer->streams && !traffic->arena.failed;
 }
 
-static bool can_send_rare(const struct lg_traffic *traffic, const struct kc_conn *broker, int api, int producers)
+/* The first sources are those of the producers, in their order. */
+static bool add_producers(struct layout *layout, int c)
 {
-	int consumers = count_senders(traffic->workload, api, producers);
+	const struct lg_workload *workload = layout->traffic->workload;
+	const struct lg_producer_class *class = &workload->producers[c];
+	struct lg_source *source = &layout->traffic->sources[c];
+	int pool = lg_pool_size(workload, class->pool);
 
-	return kc_version(broker, lg_api_keys[api], -1) >= lg_oldest_versions[api] &&
-	       (api < LG_FIND_COORDINATOR || consumers > (api == LG_JOIN_GROUP ? traffic->workload->groups : 0));
+	source->class = class;
+	for (int i = 0; i < class->clients; i++)
+		if (!add_producer(layout, source,
+				  class->topics_each ? class->topics_each
+						     : MAX(class->topics, howmany(pool, class->clients))))
+			return false;
+	return true;
 }
 
-/* The APIs that the broker has, and that some client can send, split the share. */
-static void add_rare_sources(struct lg_traffic *traffic, const struct kc_conn *broker, int producers)
+/* Members with a least time between fetches begin at different times. */
+static bool add_consumers(struct layout *layout, int c)
 {
+	struct lg_traffic *traffic = layout->traffic;
+	const struct lg_consumer_class *class = &traffic->workload->consumers[c];
+
+	for (int g = 0; g < class->groups && !traffic->arena.failed; g++) {
+		int32_t *topics = deal(layout, class->pool, class->topics_each);
+		struct lg_client *first = layout->client;
+		struct lg_group *group;
+
+		for (int i = 0; i < class->members; i++)
+			add_client(layout, "consumer", topics, class->topics_each);
+		group = add_group(layout, class, first);
+		group->readers = &traffic->readers[c];
+		for (int i = 0; i<group->nmembers &&class->fetch_interval> 0; i++)
+			lg_consumer_pace(&group->members[i], class->fetch_interval * (g * class->members + i + 1) /
+								     (class->groups * class->members));
+	}
+	return !traffic->arena.failed;
+}
+
+int lg_traffic_add_clients(struct lg_traffic *traffic, struct kt_err *err)
+{
+	/* Commits, heartbeats and rebalances for each class of consumers; two of Metadata; the rare APIs. */
+	enum { SOURCES = (KW_WORKLOAD_CLASSES + 1) * 4 + 2 + LG_APIS };
 	const struct lg_workload *workload = traffic->workload;
-	int n = 0;
+	struct layout layout = {.traffic = traffic};
+	bool has_memory;
 
-	for (int api = LG_FIRST_RARE; api < LG_END_OF_RARE; api++)
-		n += can_send_rare(traffic, broker, api, producers);
-	for (int api = LG_FIRST_RARE; api < LG_END_OF_RARE; api++) {
-		int first = api >= LG_FIND_COORDINATOR ? producers : 0;
-
-		if (can_send_rare(traffic, broker, api, producers))
-			add_source(traffic, (enum lg_api)api, workload->rare_shares[api] + workload->other_share / n,
-				   first, count_senders(workload, api, first));
-	}
-}
-
-static void name_groups(struct lg_traffic *traffic)
-{
-	for (int g = 0; g < traffic->workload->groups; g++) {
-		struct lg_group *group = &traffic->groups[g];
-
-		group->id = kw_sprintf(&traffic->arena, "%s-group-%d", traffic->prefix, g);
-		group->coordinator = lg_roles_add(&traffic->roles, KC_GROUP_COORDINATOR, group->id);
-		for (int i = 0; i < group->nmembers; i++)
-			group->members[i].group = group;
-	}
-}
-
-/* The part of a source's requests that have this API. */
-static double part_of(const struct lg_source *source, enum lg_api api)
-{
-	double steps = 0, own = 0;
-
-	for (const struct lg_cycle_step *step = source->cycle; step && step->build; step++) {
-		steps++;
-		own += step->api == api;
-	}
-	return source->cycle ? own / steps : source->api == api;
-}
-
-double lg_traffic_share(const struct lg_traffic *traffic, enum lg_api api)
-{
-	double share = 0, before = 0;
-
-	for (const struct lg_source *source = traffic->sources; source < traffic->sources + traffic->nsources;
-	     source++) {
-		share += (source->until - before) * part_of(source, api);
-		before = source->until;
-	}
-	return share > 0 ? share / before : 0;
-}
-
-static int check_versions(const struct lg_traffic *traffic, const struct kc_conn *broker, struct kt_err *err)
-{
-	for (int api = 0; api < LG_APIS; api++)
-		if ((lg_traffic_sends(traffic, (enum lg_api)api) ||
-		     (api == LG_JOIN_GROUP && traffic->workload->groups > 0)) &&
-		    kc_version(broker, lg_api_keys[api], -1) < lg_oldest_versions[api])
-			return kt_fail(err, KT_EVERSION,
-				       "the workload needs %s v%d or later, which the broker does not support",
-				       kw_api_name(lg_api_keys[api]), lg_oldest_versions[api]);
-	return 0;
-}
-
-int lg_traffic_add_clients(struct lg_traffic *traffic, const struct kc_conn *broker, struct kt_err *err)
-{
-	const struct lg_workload *workload = traffic->workload;
-	struct kw_arena *arena = &traffic->arena;
-	struct lg_source *all_topics;
-	int producers;
-
-	traffic->has_kip890 = lg_txn_has_kip890(broker);
-	traffic->clients = kw_alloc(arena, (size_t)workload->clients * sizeof *traffic->clients);
-	traffic->groups = kw_alloc(arena, (size_t)workload->groups * sizeof *traffic->groups);
-	if (arena->failed)
-		return kt_fail(err, KT_ENOMEM, "out of memory");
-	producers = add_producers(traffic, err);
-	add_consumers(traffic, producers);
-	add_cycles(traffic, err);
-	name_groups(traffic);
-	traffic->keep_alive.api = LG_HEARTBEAT;
-	add_source(traffic, LG_METADATA, workload->metadata_share, 0, workload->clients);
-	all_topics = add_source(traffic, LG_METADATA, workload->all_topics_share, 0, workload->clients);
-	if (all_topics)
-		all_topics->asks_all_topics = true;
-	add_rare_sources(traffic, broker, producers);
-	for (int i = 0; i < traffic->nsources; i++)
-		traffic->sources[i].until /= traffic->sources[traffic->nsources - 1].until;
-	if (arena->failed)
-		return kt_fail(err, KT_ENOMEM, "out of memory");
-	return err->code ? err->code : check_versions(traffic, broker, err);
+	layout.client = traffic->clients = new_array(traffic, workload->totals.clients, sizeof *traffic->clients);
+	layout.group = traffic->groups = new_array(traffic, workload->totals.groups, sizeof *traffic->groups);
+	traffic->sources = new_array(traffic, SOURCES, sizeof *traffic->sources);
+	has_memory = !traffic->arena.failed;
+	for (int c = 0; c < workload->nproducers && has_memory; c++)
+		has_memory = add_producers(&layout, c);
+	layout.dealer.next = 0;
+	for (int c = 0; c < workload->nconsumers && has_memory; c++)
+		has_memory = add_consumers(&layout, c);
+	return has_memory ? 0 : kt_fail(err, KT_ENOMEM, "out of memory for the workload's clients");
 }

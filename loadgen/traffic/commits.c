@@ -1,102 +1,279 @@
-/* Reads back the offsets that a workload's consumers have committed.
+/* Commits the offsets of a workload's members, and compares each OffsetFetch response with them.
  *
- * Commits that overlap may take effect in any order, and one without a response at any later time. Together they form
- * a series. Once a commit of the last series is acknowledged, the group must have an offset of that series. */
+ * A group's positions only grow. So its offset must lie between the last commit that was acknowledged and the last one
+ * that was sent, or be that of a failed commit, which may take effect at any later time. */
 #include <sys/param.h>
 
 #include "lib/client/retry.h"
-#include "loadgen/client/admin.h"
+#include "lib/wire/errors.h"
 #include "loadgen/traffic/internal.h"
 
-/* The newest version that names one group, and its topics by name. */
-enum { OFFSET_FETCH_MAX = 7 };
+/* From these versions on, OffsetFetch can wait for transactions, has a list of groups, and names topics by ids. */
+enum { STABLE_SINCE = 7, GROUPS_SINCE = 8, TOPIC_IDS_SINCE = 10 };
 
-static void include(struct lg_offset_range *range, int64_t offset)
+/* ---- OffsetCommit ---- */
+
+void lg_commit_end(struct lg_reading *reading, int64_t offset, int32_t node)
 {
-	*range = (struct lg_offset_range){MIN(range->low, offset), MAX(range->high, offset)};
+	struct lg_offset_range *doubt = &reading->in_doubt;
+
+	reading->committed.high = MAX(reading->committed.high, node < 0 ? -1 : offset);
+	if (node < 0) {
+		*doubt = (struct lg_offset_range){MIN(doubt->low, offset), MAX(doubt->high, offset)};
+		return;
+	}
+	reading->committed.low = offset;
+	reading->committed_at = node;
 }
 
-void lg_commit_begin(struct lg_client *client)
+static void *build_commit(struct lg_traffic *traffic, struct lg_exchange *exchange)
 {
-	bool begins_series = client->unanswered_commits++ == 0;
+	const struct lg_consumer *member = exchange->client->consumer;
+	struct kw_OffsetCommitRequest *request = LG_NEW(OffsetCommitRequest, 1);
+	struct kw_OffsetCommitRequest_OffsetCommitRequestTopic *topics =
+		LG_NEW(OffsetCommitRequest_OffsetCommitRequestTopic, member->group->ntopics);
+	struct kw_OffsetCommitRequest_OffsetCommitRequestPartition *partitions =
+		LG_NEW(OffsetCommitRequest_OffsetCommitRequestPartition, member->nassigned + 1);
+	int32_t n = 0;
 
-	for (struct lg_assigned *it = client->assigned; it < client->assigned + client->nassigned; it++) {
-		int64_t offset = MAX(it->position, 0);
+	if (!request || !topics || !partitions)
+		return NULL;
+	for (int32_t i = 0; i < member->nassigned; i++) {
+		struct lg_reading *reading = member->assigned[i];
+		const struct lg_slot *slot = &traffic->slots[reading->slot];
 
-		if (begins_series)
-			it->series = (struct lg_offset_range){offset, offset};
-		include(&it->series, offset);
-		include(&it->committed, offset);
+		if (lg_consumer_begins_topic(traffic, member, i)) {
+			topics[n].name = traffic->names[slot->topic];
+			topics[n].topicId = traffic->roles.topic_ids[slot->topic];
+			topics[n++].partitions.v = &partitions[i];
+		}
+		topics[n - 1].partitions.n++;
+		partitions[i].partitionIndex = slot->partition;
+		partitions[i].committedOffset = reading->committed.high = reading->position;
+		partitions[i].committedLeaderEpoch = traffic->roles.epochs[reading->slot];
+		if (!lg_exchange_add_part(exchange, reading, reading->position))
+			return NULL;
+	}
+	request->groupId = kw_str(member->group->id);
+	request->generationIdOrMemberEpoch = member->generation;
+	request->memberId = member->id;
+	request->topics.v = topics;
+	request->topics.n = n;
+	exchange->offset = member->generation;
+	return request;
+}
+
+static void end_commit(const struct lg_exchange *exchange, int32_t node)
+{
+	for (int32_t i = 0; i < exchange->nparts; i++)
+		lg_commit_end(exchange->parts[i].subject, exchange->parts[i].offset, node);
+}
+
+static int take_commit(struct lg_traffic *traffic, struct lg_exchange *exchange, const void *body, int64_t now,
+		       struct kt_err *err)
+{
+	const struct kw_OffsetCommitResponse *response = body;
+	int code = KW_ERR_NONE;
+
+	(void)now;
+	for (int32_t t = 0; t < response->topics.n; t++)
+		for (int32_t i = 0; i < response->topics.v[t].partitions.n && !code; i++)
+			code = response->topics.v[t].partitions.v[i].errorCode;
+	end_commit(exchange, code ? -1 : exchange->node);
+	return code ? lg_consumer_complain(traffic, exchange, code, err) : 0;
+}
+
+static void fail_commit(struct lg_traffic *traffic, struct lg_exchange *exchange, const struct kt_err *cause)
+{
+	(void)traffic, (void)cause;
+	end_commit(exchange, -1);
+}
+
+bool lg_start_commit(struct lg_traffic *traffic, struct lg_source *source, struct lg_client *client, int64_t intended)
+{
+	static const struct lg_request_type type = {LG_COMMIT, LG_TO_GROUP, build_commit, take_commit, fail_commit};
+	struct lg_exchange request = lg_request_of(&type, client, source, intended);
+
+	if (client->consumer->nassigned == 0)
+		return false;
+	lg_sender_submit(traffic->sender, &request);
+	return true;
+}
+
+/* ---- OffsetFetch ---- */
+
+/* The last check asks for all of the group's partitions. A part keeps the lowest offset that its response may have. A
+ * former coordinator may not know that it is one, so until the end only the one that has the last commit is held to it,
+ * and offsets of transactions may still be on their way. */
+static bool add_parts(const struct lg_traffic *traffic, struct lg_exchange *exchange)
+{
+	const struct lg_consumer *member = exchange->client->consumer;
+	bool is_last = traffic->stage == LG_CLOSING, has_memory = true;
+
+	for (int32_t i = 0; i < (is_last ? lg_group_readings(member->group) : member->nassigned) && has_memory; i++) {
+		struct lg_reading *reading = is_last ? &member->group->readings[i] : member->assigned[i];
+		bool is_binding = is_last || (reading->committed_at == exchange->node && !exchange->client->producer);
+
+		has_memory = lg_exchange_add_part(exchange, reading, is_binding ? reading->committed.low : INT64_MIN);
+	}
+	return has_memory;
+}
+
+static void *build_fetch(struct lg_traffic *traffic, struct lg_exchange *exchange)
+{
+	const struct lg_group *group = exchange->client->consumer->group;
+	struct kw_OffsetFetchRequest *request = LG_NEW(OffsetFetchRequest, 1);
+	struct kw_OffsetFetchRequest_OffsetFetchRequestGroup *one =
+		LG_NEW(OffsetFetchRequest_OffsetFetchRequestGroup, 1);
+	struct kw_OffsetFetchRequest_OffsetFetchRequestTopic *old =
+		LG_NEW(OffsetFetchRequest_OffsetFetchRequestTopic, group->ntopics);
+	struct kw_OffsetFetchRequest_OffsetFetchRequestTopics *topics =
+		LG_NEW(OffsetFetchRequest_OffsetFetchRequestTopics, group->ntopics);
+	int32_t *partitions = kw_alloc(&traffic->scratch, (size_t)lg_group_readings(group) * sizeof *partitions);
+	int32_t n = 0, topic = -1;
+
+	if (!request || !one || !old || !topics || !partitions || !add_parts(traffic, exchange))
+		return NULL;
+	for (int32_t i = 0; i < exchange->nparts; i++) {
+		const struct lg_reading *reading = exchange->parts[i].subject;
+
+		if (lg_reading_topic(traffic, reading) != topic) {
+			topic = lg_reading_topic(traffic, reading);
+			old[n].name = topics[n].name = traffic->names[topic];
+			topics[n].topicId = traffic->roles.topic_ids[topic];
+			old[n].partitionIndexes.v = topics[n].partitionIndexes.v = &partitions[i];
+			n++;
+		}
+		old[n - 1].partitionIndexes.n = ++topics[n - 1].partitionIndexes.n;
+		partitions[i] = traffic->slots[reading->slot].partition;
+	}
+	request->requireStable = exchange->version >= STABLE_SINCE && !exchange->source;
+	if (exchange->version < GROUPS_SINCE) {
+		request->groupId = kw_str(group->id);
+		request->topics.v = old;
+		request->topics.n = n;
+		return request;
+	}
+	one->groupId = kw_str(group->id);
+	one->topics.v = topics;
+	one->topics.n = n;
+	request->groups.v = one;
+	request->groups.n = 1;
+	return request;
+}
+
+/* Stores the offset by the partition's position among the group's. */
+static void note_offset(const struct lg_group *group, int32_t nth_topic, int32_t partition, int64_t offset,
+			int64_t *offsets)
+{
+	const struct lg_reading *reading = lg_group_reading(group, nth_topic, partition);
+
+	if (reading)
+		offsets[reading - group->readings] = offset;
+}
+
+static void read_offsets(const struct lg_traffic *traffic, const struct lg_exchange *exchange,
+			 const struct kw_OffsetFetchResponse *response, int64_t *offsets)
+{
+	const struct lg_group *group = exchange->client->consumer->group;
+
+	for (int32_t i = 0; i < lg_group_readings(group); i++)
+		offsets[i] = -1;
+	for (int32_t t = 0; t < response->topics.n; t++) {
+		const struct kw_OffsetFetchResponse_OffsetFetchResponseTopic *topic = &response->topics.v[t];
+		int32_t nth = lg_group_find_topic(traffic, group, topic->name, NULL, 0);
+
+		for (int32_t i = 0; i < topic->partitions.n; i++)
+			note_offset(group, nth, topic->partitions.v[i].partitionIndex,
+				    topic->partitions.v[i].committedOffset, offsets);
+	}
+	for (int32_t t = 0; response->groups.n > 0 && t < response->groups.v->topics.n; t++) {
+		const struct kw_OffsetFetchResponse_OffsetFetchResponseTopics *topic = &response->groups.v->topics.v[t];
+		int32_t nth = lg_group_find_topic(traffic, group, topic->name,
+						  exchange->version >= TOPIC_IDS_SINCE ? &topic->topicId : NULL, 0);
+
+		for (int32_t i = 0; i < topic->partitions.n; i++)
+			note_offset(group, nth, topic->partitions.v[i].partitionIndex,
+				    topic->partitions.v[i].committedOffset, offsets);
 	}
 }
 
-void lg_commit_end(struct lg_client *client, bool has_failed)
+static void compare(struct lg_traffic *traffic, const struct lg_exchange *exchange, const int64_t *offsets)
 {
-	client->unanswered_commits--;
-	client->has_committed |= !has_failed;
-	for (int32_t i = 0; i < client->nassigned && !has_failed; i++)
-		client->assigned[i].committed = client->assigned[i].series;
-}
-
-static int64_t find_offset(const struct kw_OffsetFetchResponse *response, struct kw_str topic, int32_t partition)
-{
-	for (int32_t t = 0; t < response->topics.n; t++)
-		for (int32_t i = 0;
-		     kw_str_eq(response->topics.v[t].name, topic) && i < response->topics.v[t].partitions.n; i++)
-			if (response->topics.v[t].partitions.v[i].partitionIndex == partition)
-				return response->topics.v[t].partitions.v[i].committedOffset;
-	return -1;
-}
-
-static void compare(struct lg_traffic *traffic, const struct lg_client *client,
-		    const struct kw_OffsetFetchResponse *response)
-{
+	const struct lg_group *group = exchange->client->consumer->group;
 	struct lg_load *load = traffic->load;
 
-	for (const struct lg_assigned *it = client->assigned; it < client->assigned + client->nassigned; it++) {
-		int64_t offset = find_offset(response, traffic->topics[it->topic], it->partition);
+	for (const struct lg_part *part = exchange->parts; part < exchange->parts + exchange->nparts; part++) {
+		struct lg_reading *reading = part->subject;
+		int64_t offset = offsets[reading - group->readings];
 
-		if ((offset < it->committed.low || offset > it->committed.high) && load->wrong_commits++ == 0)
+		if (part->offset == INT64_MIN || reading->has_wrong_commit ||
+		    (offset >= part->offset && offset <= reading->committed.high) ||
+		    (offset >= reading->in_doubt.low && offset <= reading->in_doubt.high))
+			continue;
+		reading->has_wrong_commit = true;
+		if (load->wrong_commits++ == 0)
 			snprintf(load->wrong_commit, sizeof load->wrong_commit,
-				 "group %.250s committed offset %lld, but OffsetFetch returns %lld", client->group->id,
-				 (long long)it->committed.high, (long long)offset);
+				 "group %.250s committed offset %lld%s, but OffsetFetch returns %lld", group->id,
+				 (long long)part->offset, exchange->client->producer ? " in a transaction" : "",
+				 (long long)offset);
 	}
 }
 
-static bool has_committed(const struct lg_group *group)
+static void fail_fetch(struct lg_traffic *traffic, struct lg_exchange *exchange, const struct kt_err *cause)
 {
-	for (int i = 0; i < group->nmembers; i++)
-		if (group->members[i].has_committed)
-			return true;
-	return false;
+	struct lg_consumer *member = exchange->client->consumer;
+
+	(void)cause;
+	if (exchange->source)
+		return;
+	member->is_reading_offsets = false;
+	member->retry_at = lg_now() + LG_SHORT_PAUSE;
+	lg_client_wake_soon(traffic, exchange->client);
 }
 
-static int check_group(struct lg_traffic *traffic, const struct lg_group *group, int64_t deadline, struct kt_err *err)
+static int take_fetch(struct lg_traffic *traffic, struct lg_exchange *exchange, const void *response, int64_t now,
+		      struct kt_err *err)
 {
-	struct kw_OffsetFetchRequest body = {.groupId = kw_str(group->id), .topics.n = -1};
-	struct kc_request request = {.route = group->coordinator->route,
-				     .api = KW_API_OffsetFetch,
-				     .max_version = OFFSET_FETCH_MAX,
-				     .body = &body,
-				     .retry_until = deadline};
-	const struct kw_OffsetFetchResponse *response =
-		kc_cluster_call(traffic->cluster, &request, deadline, &traffic->scratch, err);
-	int code = response ? kc_first_error(KW_API_OffsetFetch, response) : 0;
+	struct lg_consumer *member = exchange->client->consumer;
+	int code = kc_first_error(KW_API_OffsetFetch, response);
+	int64_t *offsets = kw_alloc(&traffic->scratch, (size_t)lg_group_readings(member->group) * sizeof *offsets);
 
-	if (code)
-		lg_rejected("OffsetFetch", code, KW_NULL_STR, err);
-	for (int i = 0; i < group->nmembers && !err->code; i++)
-		if (group->members[i].has_committed)
-			compare(traffic, &group->members[i], response);
-	return err->code;
-}
-
-int lg_traffic_check_commits(struct lg_traffic *traffic, int64_t deadline, struct kt_err *err)
-{
-	for (int i = 0; i < traffic->workload->groups && !err->code; i++) {
-		kw_arena_reset(&traffic->scratch);
-		if (has_committed(&traffic->groups[i]))
-			check_group(traffic, &traffic->groups[i], deadline, err);
+	(void)now;
+	if (code) {
+		fail_fetch(traffic, exchange, NULL);
+		return lg_traffic_complain(traffic, exchange, -1, code, KW_NULL_STR, err);
 	}
-	return err->code;
+	if (!offsets)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	if (!exchange->source)
+		member->must_read_offsets = member->is_reading_offsets = false;
+	if (traffic->load && traffic->load->plan->verify) {
+		read_offsets(traffic, exchange, response, offsets);
+		compare(traffic, exchange, offsets);
+	}
+	return 0;
+}
+
+bool lg_start_offset_fetch(struct lg_traffic *traffic, struct lg_source *source, struct lg_client *client,
+			   int64_t intended)
+{
+	static const struct lg_request_type type = {LG_OFFSET_FETCH, LG_TO_GROUP, build_fetch, take_fetch, fail_fetch};
+	struct lg_exchange request = lg_request_of(&type, client, source, intended);
+
+	request.is_background = !source;
+	lg_sender_submit(traffic->sender, &request);
+	return true;
+}
+
+void lg_commits_act(struct lg_traffic *traffic, struct lg_consumer *member, int64_t now)
+{
+	if (!member->must_read_offsets || member->is_reading_offsets)
+		return;
+	if (now < member->retry_at) {
+		lg_client_wake_soon(traffic, member->client);
+		return;
+	}
+	member->is_reading_offsets = true;
+	lg_start_offset_fetch(traffic, NULL, member->client, now);
 }

@@ -1,11 +1,11 @@
-/* Sends a phase's workload by its schedule. */
+/* Sends a workload on the schedule of a load's phase. */
 #ifndef KASSAY_LOADGEN_TRAFFIC_ENGINE_H
 #define KASSAY_LOADGEN_TRAFFIC_ENGINE_H
 
 #include "loadgen/traffic/traffic.h"
 
-/* Sends the whole phase of traffic->load, and waits for what is in flight. by_api has LG_APIS histograms. Failures of
- * the brokers are in the load's outcomes and ledger. */
-int lg_traffic_run(struct lg_traffic *traffic, struct lg_sender *sender, struct kh_hist *by_api, struct kt_err *err);
+/* Returns when all requests are settled, and the consumers have had their time to catch up. Call lg_traffic_close()
+ * afterwards. */
+int lg_traffic_run(struct lg_traffic *traffic, struct kt_err *err);
 
 #endif

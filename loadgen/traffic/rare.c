@@ -1,12 +1,53 @@
-/* The rare requests of a workload: those that clients send when they start, rebalance or stop, and those of monitoring
- * tools. None of them changes a group or waits, so they share the connections with all other requests. */
+/* The requests of a workload that change nothing: Metadata, those that clients send when they start, rebalance or
+ * stop, and those of monitoring tools. */
+#include "lib/client/retry.h"
+#include "lib/wire/errors.h"
 #include "loadgen/client/admin.h"
 #include "loadgen/client/dial.h"
 #include "loadgen/traffic/internal.h"
 
 enum { TRANSACTION_TIMEOUT_MS = 60000 };
-/* From these versions on, a request has a list of keys, members or groups. */
-enum { FIND_LIST = 4, LEAVE_LIST = 3, OFFSET_FETCH_LIST = 8 };
+/* From these versions on, a request has a list of keys or members. */
+enum { FIND_LIST = 4, LEAVE_LIST = 3 };
+
+static void *build_metadata(struct lg_traffic *traffic, struct lg_exchange *exchange)
+{
+	const struct lg_client *client = exchange->client;
+	struct kw_MetadataRequest *request = LG_NEW(MetadataRequest, 1);
+	struct kw_MetadataRequest_MetadataRequestTopic *topics =
+		LG_NEW(MetadataRequest_MetadataRequestTopic, client->ntopics);
+
+	if (!request || !topics)
+		return NULL;
+	for (int32_t t = 0; t < client->ntopics; t++)
+		topics[t].name = traffic->names[client->topics[t]];
+	request->allowAutoTopicCreation = false;
+	request->topics.v = topics;
+	request->topics.n = exchange->source->asks_all_topics ? -1 : client->ntopics;
+	return request;
+}
+
+/* Others may be creating or deleting their own topics. */
+static int take_metadata(struct lg_traffic *traffic, struct lg_exchange *exchange, const void *body, int64_t now,
+			 struct kt_err *err)
+{
+	const struct kw_MetadataResponse *response = body;
+	int code = response->errorCode;
+
+	(void)now;
+	for (int32_t t = 0; t < response->topics.n && !code && !exchange->source->asks_all_topics; t++)
+		code = response->topics.v[t].errorCode;
+	return code ? lg_traffic_complain(traffic, exchange, -1, code, KW_NULL_STR, err) : 0;
+}
+
+bool lg_start_metadata(struct lg_traffic *traffic, struct lg_source *source, struct lg_client *client, int64_t intended)
+{
+	static const struct lg_request_type type = {LG_METADATA, LG_TO_ANY, build_metadata, take_metadata, NULL};
+	struct lg_exchange request = lg_request_of(&type, client, source, intended);
+
+	lg_sender_submit(traffic->sender, &request);
+	return true;
+}
 
 static void *build_api_versions(struct lg_traffic *traffic)
 {
@@ -26,7 +67,7 @@ static void *build_find_coordinator(struct lg_traffic *traffic, const struct lg_
 
 	if (!request || !key)
 		return NULL;
-	*key = kw_str(client->group->id);
+	*key = kw_str(client->consumer->group->id);
 	request->coordinatorKeys.v = key;
 	if (version >= FIND_LIST)
 		request->coordinatorKeys.n = 1;
@@ -44,7 +85,7 @@ static void *build_leave(struct lg_traffic *traffic, const struct lg_client *cli
 	if (!request || !member)
 		return NULL;
 	member->memberId = kw_str("former-member");
-	request->groupId = kw_str(client->group->id);
+	request->groupId = kw_str(client->consumer->group->id);
 	request->members.v = member;
 	if (version >= LEAVE_LIST)
 		request->members.n = 1;
@@ -53,46 +94,7 @@ static void *build_leave(struct lg_traffic *traffic, const struct lg_client *cli
 	return request;
 }
 
-static void *build_old_offset_fetch(struct lg_traffic *traffic, const struct lg_client *client)
-{
-	struct kw_OffsetFetchRequest *request = LG_NEW(OffsetFetchRequest, 1);
-	struct kw_OffsetFetchRequest_OffsetFetchRequestTopic *topic =
-		LG_NEW(OffsetFetchRequest_OffsetFetchRequestTopic, 1);
-
-	if (!request || !topic)
-		return NULL;
-	topic->name = traffic->topics[client->assigned->topic];
-	topic->partitionIndexes.v = &client->assigned->partition;
-	topic->partitionIndexes.n = 1;
-	request->groupId = kw_str(client->group->id);
-	request->topics.v = topic;
-	request->topics.n = 1;
-	return request;
-}
-
-static void *build_offset_fetch(struct lg_traffic *traffic, const struct lg_client *client)
-{
-	struct kw_OffsetFetchRequest *request = LG_NEW(OffsetFetchRequest, 1);
-	struct kw_OffsetFetchRequest_OffsetFetchRequestGroup *group =
-		LG_NEW(OffsetFetchRequest_OffsetFetchRequestGroup, 1);
-	struct kw_OffsetFetchRequest_OffsetFetchRequestTopics *topic =
-		LG_NEW(OffsetFetchRequest_OffsetFetchRequestTopics, 1);
-
-	if (!request || !group || !topic)
-		return NULL;
-	topic->name = traffic->topics[client->assigned->topic];
-	topic->topicId = traffic->roles.topic_ids[client->assigned->topic];
-	topic->partitionIndexes.v = &client->assigned->partition;
-	topic->partitionIndexes.n = 1;
-	group->groupId = kw_str(client->group->id);
-	group->topics.v = topic;
-	group->topics.n = 1;
-	request->groups.v = group;
-	request->groups.n = 1;
-	return request;
-}
-
-static void *build_list_offsets(struct lg_traffic *traffic, int32_t slot)
+void *lg_build_list_offsets(struct lg_traffic *traffic, int32_t slot, int64_t timestamp)
 {
 	struct kw_ListOffsetsRequest *request = LG_NEW(ListOffsetsRequest, 1);
 	struct kw_ListOffsetsRequest_ListOffsetsTopic *topic = LG_NEW(ListOffsetsRequest_ListOffsetsTopic, 1);
@@ -101,9 +103,9 @@ static void *build_list_offsets(struct lg_traffic *traffic, int32_t slot)
 
 	if (!request || !topic || !partition)
 		return NULL;
-	partition->partitionIndex = slot % traffic->workload->partitions;
-	partition->timestamp = KW_LATEST_TIMESTAMP;
-	topic->name = traffic->topics[slot / traffic->workload->partitions];
+	partition->partitionIndex = traffic->slots[slot].partition;
+	partition->timestamp = timestamp;
+	topic->name = traffic->names[traffic->slots[slot].topic];
 	topic->partitions.v = partition;
 	topic->partitions.n = 1;
 	request->replicaId = -1;
@@ -130,7 +132,7 @@ static void *build_describe_groups(struct lg_traffic *traffic, const struct lg_c
 
 	if (!request || !group)
 		return NULL;
-	*group = kw_str(client->group->id);
+	*group = kw_str(client->consumer->group->id);
 	request->groups.v = group;
 	request->groups.n = 1;
 	return request;
@@ -145,14 +147,14 @@ static void *build_describe_configs(struct lg_traffic *traffic, const struct lg_
 	if (!request || !resource)
 		return NULL;
 	resource->resourceType = LG_RESOURCE_TOPIC;
-	resource->resourceName = traffic->topics[client->first_topic];
+	resource->resourceName = traffic->names[client->topics[0]];
 	resource->configurationKeys.n = -1;
 	request->resources.v = resource;
 	request->resources.n = 1;
 	return request;
 }
 
-void *lg_build_rare(struct lg_traffic *traffic, struct lg_exchange *exchange)
+static void *build_rare(struct lg_traffic *traffic, struct lg_exchange *exchange)
 {
 	const struct lg_client *client = exchange->client;
 
@@ -160,7 +162,7 @@ void *lg_build_rare(struct lg_traffic *traffic, struct lg_exchange *exchange)
 	case LG_API_VERSIONS:
 		return build_api_versions(traffic);
 	case LG_LIST_OFFSETS:
-		return build_list_offsets(traffic, exchange->slot);
+		return lg_build_list_offsets(traffic, exchange->slot, KW_LATEST_TIMESTAMP);
 	case LG_INIT_PRODUCER_ID:
 		return build_init_producer_id(traffic);
 	case LG_DESCRIBE_CONFIGS:
@@ -168,16 +170,53 @@ void *lg_build_rare(struct lg_traffic *traffic, struct lg_exchange *exchange)
 	case LG_FIND_COORDINATOR:
 		return build_find_coordinator(traffic, client, exchange->version);
 	case LG_JOIN_GROUP:
-		return lg_member_join_request(traffic, client, lg_client_seat(client), traffic->session_ms,
-					      &traffic->scratch);
+		return lg_build_join(traffic, exchange);
 	case LG_SYNC_GROUP:
-		return lg_member_sync_request(client, lg_client_seat(client), &traffic->scratch);
+		return lg_build_sync(traffic, exchange);
 	case LG_LEAVE_GROUP:
 		return build_leave(traffic, client, exchange->version);
-	case LG_OFFSET_FETCH:
-		return exchange->version >= OFFSET_FETCH_LIST ? build_offset_fetch(traffic, client)
-							      : build_old_offset_fetch(traffic, client);
 	default:
 		return build_describe_groups(traffic, client);
 	}
+}
+
+/* A hook sees a rare request even if the broker rejects it, as an ACL may. Some have a retriable error on a healthy
+ * cluster, such as a broker's first InitProducerId. The member that LeaveGroup names is unknown on purpose. */
+static int take_rare(struct lg_traffic *traffic, struct lg_exchange *exchange, const void *response, int64_t now,
+		     struct kt_err *err)
+{
+	int code = exchange->api == LG_LEAVE_GROUP ? KW_ERR_NONE : kc_first_error(lg_api_keys[exchange->api], response);
+
+	(void)now;
+	exchange->has_failed = code != KW_ERR_NONE;
+	if (code && traffic->load && !kc_is_retriable(code))
+		return exchange->api == LG_JOIN_GROUP || exchange->api == LG_SYNC_GROUP
+			       ? lg_consumer_complain(traffic, exchange, code, err)
+			       : lg_traffic_complain(traffic, exchange, exchange->slot, code, KW_NULL_STR, err);
+	lg_traffic_follow_role(traffic, exchange, exchange->slot, code);
+	return 0;
+}
+
+/* A leader's JoinGroup would start a rebalance, and during one the coordinator would hold these two requests. */
+bool lg_start_rare(struct lg_traffic *traffic, struct lg_source *source, struct lg_client *client, int64_t intended)
+{
+#define RARE(api, target) [api] = { api, target, build_rare, take_rare, NULL }
+	static const struct lg_request_type types[LG_END_OF_RARE] = {
+		RARE(LG_API_VERSIONS, LG_TO_ANY),      RARE(LG_LIST_OFFSETS, LG_TO_LEADER),
+		RARE(LG_INIT_PRODUCER_ID, LG_TO_ANY),  RARE(LG_DESCRIBE_CONFIGS, LG_TO_ANY),
+		RARE(LG_FIND_COORDINATOR, LG_TO_ANY),  RARE(LG_JOIN_GROUP, LG_TO_GROUP),
+		RARE(LG_SYNC_GROUP, LG_TO_GROUP),      RARE(LG_LEAVE_GROUP, LG_TO_GROUP),
+		RARE(LG_DESCRIBE_GROUPS, LG_TO_GROUP),
+	};
+#undef RARE
+	const struct lg_traffic_topic *topic = &traffic->topics[client->topics[0]];
+	struct lg_exchange request = lg_request_of(&types[source->api], client, source, intended);
+
+	if ((source->api == LG_JOIN_GROUP && client->consumer->is_leader) ||
+	    ((source->api == LG_JOIN_GROUP || source->api == LG_SYNC_GROUP) && !client->consumer->group->is_settled))
+		return false;
+	if (source->api == LG_LIST_OFFSETS)
+		request.slot = topic->first_slot + lg_traffic_draw(traffic, topic->class->partitions);
+	lg_sender_submit(traffic->sender, &request);
+	return true;
 }

@@ -8,6 +8,7 @@
 #include "loadgen/client/admin.h"
 #include "loadgen/client/cluster.h"
 #include "loadgen/client/dial.h"
+#include "loadgen/engine/txn_producer.h"
 #include "loadgen/traffic/internal.h"
 
 /* Kafka's controller accepts 10,000 metadata records for one request. */
@@ -23,7 +24,7 @@ static int64_t soon(void)
 static bool place_replicas(struct lg_traffic *traffic, struct kw_CreateTopicsRequest_CreatableTopic *topic, int32_t t)
 {
 	const struct lg_roles *roles = &traffic->roles;
-	int32_t n = topic->numPartitions, replicas = traffic->replication_factor;
+	int32_t n = topic->numPartitions, replicas = topic->replicationFactor;
 	int32_t *ids = kw_alloc(&traffic->scratch, (size_t)n * (size_t)replicas * sizeof *ids);
 
 	topic->assignments.v = LG_NEW(CreateTopicsRequest_CreatableReplicaAssignment, n);
@@ -41,19 +42,37 @@ static bool place_replicas(struct lg_traffic *traffic, struct kw_CreateTopicsReq
 	return true;
 }
 
+static int replication_factor(const struct lg_traffic *traffic, const struct lg_topic_class *class)
+{
+	return class->replication_factor ? class->replication_factor
+					 : lg_default_replication_factor(traffic->roles.nbrokers);
+}
+
+/* The command's configs override the class's cleanup policy. Partitions with weights get known leaders, so that each
+ * broker has the same share in every run. */
 static bool describe_topic(struct lg_traffic *traffic, struct kw_CreateTopicsRequest_CreatableTopic *topic, int32_t t)
 {
 	const struct lg_properties *configs = &traffic->spec.configs;
+	const struct lg_topic_class *class = traffic->topics[t].class;
+	struct kw_CreateTopicsRequest_CreatableTopicConfig *config =
+		LG_NEW(CreateTopicsRequest_CreatableTopicConfig, configs->n + 1);
 
-	topic->name = traffic->topics[t];
-	topic->numPartitions = traffic->workload->partitions;
-	topic->replicationFactor = (int16_t)traffic->replication_factor;
-	topic->configs.v = LG_NEW(CreateTopicsRequest_CreatableTopicConfig, configs->n);
-	for (; topic->configs.n < configs->n && topic->configs.v; topic->configs.n++) {
-		topic->configs.v[topic->configs.n].name = kw_str(configs->v[topic->configs.n].name);
-		topic->configs.v[topic->configs.n].value = kw_str(configs->v[topic->configs.n].value);
+	if (!config)
+		return false;
+	topic->name = traffic->names[t];
+	topic->numPartitions = class->partitions;
+	topic->replicationFactor = (int16_t)replication_factor(traffic, class);
+	topic->configs.v = config;
+	for (int i = 0; i < configs->n; i++, config++) {
+		config->name = kw_str(configs->v[i].name);
+		config->value = kw_str(configs->v[i].value);
 	}
-	return topic->configs.n == configs->n && (!traffic->spec.places_replicas || place_replicas(traffic, topic, t));
+	if (class->cleanup_policy && !lg_config_value(configs, "cleanup.policy")) {
+		config->name = kw_str("cleanup.policy");
+		config++->value = kw_str(class->cleanup_policy);
+	}
+	topic->configs.n = (int32_t)(config - topic->configs.v);
+	return !(traffic->spec.places_replicas || class->weights) || place_replicas(traffic, topic, t);
 }
 
 static int create_topics(struct lg_traffic *traffic, int32_t first, int32_t n, struct kt_err *err)
@@ -73,6 +92,8 @@ static int create_topics(struct lg_traffic *traffic, int32_t first, int32_t n, s
 	for (int32_t t = 0; response && t < response->topics.n; t++) {
 		int code = response->topics.v[t].errorCode;
 
+		if (code == KW_ERR_TOPIC_ALREADY_EXISTS && traffic->workload->is_shared)
+			code = KW_ERR_NONE;
 		traffic->has_topics |= code == KW_ERR_NONE || kc_is_retriable(code);
 		if (code)
 			lg_rejected("CreateTopics", code, response->topics.v[t].errorMessage, err);
@@ -109,16 +130,16 @@ static int await_broker(struct lg_traffic *traffic, int32_t node, struct kt_err 
 	kw_arena_reset(&traffic->scratch);
 	metadata = lg_roles_request(roles, &traffic->scratch);
 	offsets.topics.v = LG_NEW(ListOffsetsRequest_ListOffsetsTopic, roles->ntopics);
-	partition = LG_NEW(ListOffsetsRequest_ListOffsetsPartition, roles->ntopics * roles->npartitions);
+	partition = LG_NEW(ListOffsetsRequest_ListOffsetsPartition, roles->npartitions);
 	if (!metadata || !offsets.topics.v || !partition)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	for (int32_t t = 0; t < roles->ntopics; t++) {
 		struct kw_ListOffsetsRequest_ListOffsetsTopic *topic = &offsets.topics.v[offsets.topics.n];
 
-		topic->name = traffic->topics[t];
+		topic->name = traffic->names[t];
 		topic->partitions.v = partition;
-		for (int32_t p = 0; p < roles->npartitions; p++) {
-			if (roles->leaders[t * roles->npartitions + p] != node)
+		for (int32_t p = 0; p < traffic->topics[t].class->partitions; p++) {
+			if (roles->leaders[traffic->topics[t].first_slot + p] != node)
 				continue;
 			partition->partitionIndex = p;
 			partition++->timestamp = KW_LATEST_TIMESTAMP;
@@ -134,47 +155,67 @@ static int await_broker(struct lg_traffic *traffic, int32_t node, struct kt_err 
 
 static int set_up_topics(struct lg_traffic *traffic, struct kt_err *err)
 {
-	const struct lg_workload *workload = traffic->workload;
-	int32_t step = MAX(1, PARTITIONS_PER_REQUEST / workload->partitions);
-	int brokers = traffic->roles.nbrokers;
+	const struct lg_roles *roles = &traffic->roles;
 
-	traffic->replication_factor =
-		workload->replication_factor ? workload->replication_factor : lg_default_replication_factor(brokers);
-	if (traffic->replication_factor > brokers)
+	for (int32_t t = 0; t < roles->ntopics; t++)
+		traffic->replication_factor =
+			MAX(traffic->replication_factor, replication_factor(traffic, traffic->topics[t].class));
+	if (traffic->replication_factor > roles->nbrokers)
 		return kt_fail(err, KT_EUSAGE,
 			       "the workload's \"replicationFactor\" is %d, but the cluster has %d broker%s; lower it",
-			       traffic->replication_factor, brokers, brokers == 1 ? "" : "s");
-	for (int32_t first = 0; first < workload->topics && !err->code; first += step)
-		create_topics(traffic, first, MIN(step, workload->topics - first), err);
+			       traffic->replication_factor, roles->nbrokers, roles->nbrokers == 1 ? "" : "s");
+	for (int32_t first = 0, end = 1; first < roles->ntopics && !err->code; first = end++) {
+		while (end < roles->ntopics &&
+		       roles->first_slots[end + 1] - roles->first_slots[first] <= PARTITIONS_PER_REQUEST)
+			end++;
+		create_topics(traffic, first, end - first, err);
+	}
 	if (err->code || lg_roles_await(&traffic->roles, soon(), err))
 		return err->code;
-	for (int i = 0; i < traffic->roles.nbrokers && !err->code; i++)
-		await_broker(traffic, traffic->roles.brokers[i].id, err);
+	for (int i = 0; i < roles->nbrokers && !err->code; i++)
+		await_broker(traffic, roles->brokers[i].id, err);
+	lg_traffic_publish_roles(traffic);
 	return err->code;
+}
+
+static void add_topic(struct lg_traffic *traffic, const struct lg_topic_class *class, int32_t *first_slots)
+{
+	int32_t t = traffic->roles.ntopics++, first = first_slots[t];
+	const char *name = kw_sprintf(&traffic->arena, "%s-%d", traffic->topic_prefix, (int)t);
+	uint32_t id = name ? lg_topic_id(name) : 0;
+
+	traffic->names[t] = kw_str(name);
+	traffic->topics[t] = (struct lg_traffic_topic){class, first};
+	first_slots[t + 1] = first + class->partitions;
+	for (int32_t p = 0; p < class->partitions; p++) {
+		traffic->slots[first + p] = (struct lg_slot){.topic = t, .partition = p, .leader = -1};
+		traffic->load_slots[first + p] = (struct lg_load_slot){name, id, p, class->partitions};
+	}
 }
 
 static int name_topics(struct lg_traffic *traffic, struct kt_err *err)
 {
 	const struct lg_workload *workload = traffic->workload;
-	size_t topics = (size_t)workload->topics, slots = topics * (size_t)workload->partitions;
+	size_t topics = (size_t)workload->totals.topics, slots = (size_t)workload->totals.partitions;
 	struct kw_arena *arena = &traffic->arena;
+	int32_t *first_slots = kw_alloc(arena, (topics + 1) * sizeof *first_slots);
 
 	/* The names of A's and B's topics have the same length. */
-	kc_load_name_new(traffic->prefix, traffic->spec.name);
+	strcpy(traffic->topic_prefix, kc_load_name_new(traffic->prefix, traffic->spec.name));
+	if (workload->is_shared)
+		kc_run_name_of(traffic->topic_prefix +
+				       strlen(kc_load_prefix(traffic->topic_prefix, traffic->spec.name)),
+			       (uint32_t)traffic->spec.meeting);
+	traffic->roles.topics = traffic->names = kw_alloc(arena, topics * sizeof *traffic->names);
 	traffic->topics = kw_alloc(arena, topics * sizeof *traffic->topics);
-	traffic->topic_checksums = kw_alloc(arena, topics * sizeof *traffic->topic_checksums);
-	traffic->ends = kw_alloc(arena, slots * sizeof *traffic->ends);
-	traffic->bytes = kw_alloc(arena, slots * sizeof *traffic->bytes);
-	traffic->failed.v = kw_alloc(arena, slots * sizeof *traffic->failed.v);
-	for (int t = 0; t < workload->topics && !arena->failed; t++) {
-		const char *name = kw_sprintf(arena, "%s-%d", traffic->prefix, t);
-
-		traffic->topics[t] = kw_str(name);
-		traffic->topic_checksums[t] = name ? lg_topic_id(name) : 0;
-	}
-	traffic->roles.topics = traffic->topics;
-	traffic->roles.ntopics = workload->topics;
-	traffic->roles.npartitions = workload->partitions;
+	traffic->slots = kw_alloc(arena, slots * sizeof *traffic->slots);
+	traffic->load_slots = kw_alloc(arena, slots * sizeof *traffic->load_slots);
+	traffic->roles.first_slots = first_slots;
+	traffic->roles.npartitions = workload->totals.partitions;
+	for (const struct lg_topic_class *class = workload->topics; class < workload->topics + workload->ntopics;
+	     class ++)
+		for (int i = 0; i < class->count && !arena->failed; i++)
+			add_topic(traffic, class, first_slots);
 	return arena->failed ? kt_fail(err, KT_ENOMEM, "out of memory") : 0;
 }
 
@@ -193,16 +234,29 @@ int lg_traffic_open(const struct lg_traffic_spec *spec, struct lg_traffic **out,
 	kw_arena_init(&traffic->scratch, 0);
 	if (name_topics(traffic, err) ||
 	    lg_roles_open(&traffic->roles, spec->bootstrap, spec->login,
-			  workload->groups + workload->transactions.clients, err) ||
+			  workload->totals.groups + workload->totals.clients, err) ||
 	    kc_cluster_open(spec->bootstrap, LG_CLIENT_ID, spec->login, soon(), &traffic->cluster, err) ||
-	    kc_cluster_any(traffic->cluster, soon(), &conn, err) || lg_traffic_add_clients(traffic, conn, err) ||
-	    set_up_topics(traffic, err) || lg_traffic_init_transactions(traffic, err) || lg_traffic_join(traffic, err))
+	    kc_cluster_any(traffic->cluster, soon(), &conn, err))
 		return err->code;
-	lg_traffic_publish_roles(traffic);
-	return 0;
+	traffic->has_kip890 = lg_txn_has_kip890(conn);
+	if (lg_traffic_add_clients(traffic, err) || lg_traffic_add_sources(traffic, conn, err) ||
+	    lg_traffic_add_lanes(traffic, err) || set_up_topics(traffic, err))
+		return err->code;
+	/* At a broker's limit, the clients' connections would leave none for the clean-up. */
+	if (lg_traffic_prepare(traffic, err))
+		lg_traffic_disconnect(traffic);
+	return err->code;
 }
 
 /* ---- deleting ---- */
+
+/* Kafka rejects DeleteRecords for a topic that is only compacted. */
+static bool is_trimmed(const struct lg_traffic *traffic, int32_t slot)
+{
+	const char *policy = traffic->topics[traffic->slots[slot].topic].class->cleanup_policy;
+
+	return traffic->slots[slot].end > 0 && (!policy || strstr(policy, "delete"));
+}
 
 /* With acks=1, the high watermark reaches the acknowledged offsets only after the responses. */
 static int delete_records(struct lg_traffic *traffic, int32_t node, struct kt_err *err)
@@ -213,19 +267,19 @@ static int delete_records(struct lg_traffic *traffic, int32_t node, struct kt_er
 
 	kw_arena_reset(&traffic->scratch);
 	request.topics.v = LG_NEW(DeleteRecordsRequest_DeleteRecordsTopic, roles->ntopics);
-	partition = LG_NEW(DeleteRecordsRequest_DeleteRecordsPartition, roles->ntopics * roles->npartitions);
+	partition = LG_NEW(DeleteRecordsRequest_DeleteRecordsPartition, roles->npartitions);
 	if (!request.topics.v || !partition)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
-	for (int32_t t = 0, slot = 0; t < roles->ntopics; t++) {
+	for (int32_t t = 0; t < roles->ntopics; t++) {
 		struct kw_DeleteRecordsRequest_DeleteRecordsTopic *topic = &request.topics.v[request.topics.n];
 
-		topic->name = traffic->topics[t];
+		topic->name = traffic->names[t];
 		topic->partitions.v = partition;
-		for (int32_t p = 0; p < roles->npartitions; p++, slot++) {
-			if (roles->leaders[slot] != node || traffic->ends[slot] == 0)
+		for (int32_t slot = roles->first_slots[t]; slot < roles->first_slots[t + 1]; slot++) {
+			if (roles->leaders[slot] != node || !is_trimmed(traffic, slot))
 				continue;
-			partition->partitionIndex = p;
-			partition++->offset = traffic->ends[slot];
+			partition->partitionIndex = traffic->slots[slot].partition;
+			partition++->offset = traffic->slots[slot].end;
 			topic->partitions.n++;
 		}
 		request.topics.n += topic->partitions.n > 0;
@@ -240,10 +294,13 @@ int lg_traffic_trim(struct lg_traffic *traffic, int64_t bytes, struct kt_err *er
 	if (traffic->stored < bytes)
 		return 0;
 	traffic->stored = 0;
-	for (struct lg_client *client = traffic->clients; client < traffic->clients + traffic->workload->clients;
-	     client++)
-		for (int32_t i = 0; i < client->nassigned; i++)
-			client->assigned[i].position = traffic->ends[lg_assigned_slot(traffic, &client->assigned[i])];
+	for (int g = 0; g < traffic->workload->totals.groups; g++) {
+		const struct lg_group *group = &traffic->groups[g];
+
+		for (struct lg_reading *it = group->readings; it < group->readings + lg_group_readings(group); it++)
+			if (is_trimmed(traffic, it->slot))
+				it->position = MAX(it->position, traffic->slots[it->slot].end);
+	}
 	lg_roles_await(&traffic->roles, soon(), err);
 	lg_traffic_publish_roles(traffic);
 	for (int i = 0; i < traffic->roles.nbrokers && !err->code; i++)
@@ -255,28 +312,48 @@ int lg_traffic_clear(struct lg_traffic *traffic, int64_t deadline, struct kt_err
 {
 	if (!traffic->has_topics)
 		return 0;
-	lg_groups_stop(traffic);
-	lg_traffic_abort_transactions(traffic, deadline);
-	if (lg_cluster_delete_topics(traffic->cluster, traffic->topics, traffic->workload->topics, deadline,
-				     &traffic->scratch, err) &&
-	    err->code != KT_EPEER)
-		return err->code;
-	if (err->code)
+	lg_traffic_close(traffic, false, deadline, &(struct kt_err){0});
+	if (traffic->workload->is_shared)
+		lg_traffic_leave_topics(traffic, deadline, err);
+	else if (lg_cluster_delete_topics(traffic->cluster, traffic->names, traffic->roles.ntopics, deadline,
+					  &traffic->scratch, err) == KT_EPEER)
 		lg_traffic_trim(traffic, 0, &(struct kt_err){0});
-	return lg_traffic_delete_groups(traffic, deadline, err);
+	return err->code && err->code != KT_EPEER ? err->code : lg_traffic_delete_groups(traffic, deadline, err);
+}
+
+static void free_clients(struct lg_traffic *traffic)
+{
+	for (int i = 0; traffic->clients && i < traffic->workload->totals.clients; i++) {
+		const struct lg_client *client = &traffic->clients[i];
+
+		if (client->consumer)
+			free((char *)client->consumer->id.s);
+		if (client->producer) {
+			free(client->producer->streams);
+			free(client->producer->wrote.v);
+		}
+	}
 }
 
 void lg_traffic_free(struct lg_traffic *traffic)
 {
 	if (!traffic)
 		return;
-	lg_groups_stop(traffic);
+	lg_traffic_disconnect(traffic);
 	lg_roles_fini(&traffic->roles);
 	kc_cluster_free(traffic->cluster);
-	for (int i = 0; traffic->clients && i < traffic->workload->clients; i++)
-		free((char *)traffic->clients[i].member.s);
-	for (int i = 0; i < traffic->nsources; i++)
+	free_clients(traffic);
+	for (int i = 0; i < traffic->nsources; i++) {
 		kw_buf_fini(&traffic->sources[i].batches);
+		kh_fini(&traffic->sources[i].latency);
+	}
+	for (int c = 0; c < traffic->workload->nconsumers; c++)
+		kh_fini(&traffic->readers[c].end_to_end);
+	for (int api = 0; api < LG_APIS; api++)
+		kh_fini(&traffic->by_api[api]);
+	for (size_t i = 0; i < traffic->nbrokers; i++)
+		kh_fini(&traffic->brokers[i].latency);
+	free(traffic->brokers);
 	kw_buf_fini(&traffic->area);
 	kw_buf_fini(&traffic->batches);
 	kw_buf_fini(&traffic->value);

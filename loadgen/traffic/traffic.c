@@ -1,11 +1,15 @@
-/* The feed of a workload: chooses, routes and encodes its requests. */
+/* The feed of a workload: lets its clients act, and routes and encodes their requests. */
 #include <sys/param.h>
 
+#include "lib/text/array.h"
 #include "loadgen/traffic/internal.h"
-#include "loadgen/workload/clock.h"
 
 /* How long the metadata may lag behind a broker that denies a role. */
 enum { MOVE_MS = 2000 };
+enum { TIMEOUT_MIN_MS = 6000 };
+
+/* All clients act this often, whether or not anything has woken them. */
+#define REVIEW_INTERVAL (100 * LG_MS)
 
 const int16_t lg_oldest_versions[LG_APIS] = {
 	[LG_PRODUCE] = 3,    [LG_FETCH] = 4,	    [LG_COMMIT] = 2,
@@ -18,136 +22,168 @@ static const int16_t client_limits[LG_APIS] = {[LG_ADD_PARTITIONS] = 3, [LG_INIT
 /* Later versions imply the transaction protocol of KIP-890. */
 static const int16_t explicit_limits[LG_APIS] = {[LG_PRODUCE] = 11, [LG_TXN_COMMIT] = 4, [LG_END_TXN] = 4};
 
-/* ---- choosing ---- */
-
-/* Steps of the golden ratio keep the shares nearly exact in any short run of requests, so that A and B get the same
- * mix. Random choices would add to the noise. */
-static struct lg_source *next_source(struct lg_traffic *traffic, uint64_t *phase)
+bool lg_traffic_shorten(int32_t *timeout_ms)
 {
-	struct lg_source *source = traffic->sources;
-	double at = (double)(*phase += UINT64_C(0x9e3779b97f4a7c15)) * 0x1p-64;
-
-	while (source < traffic->sources + traffic->nsources - 1 && at >= source->until)
-		source++;
-	return source;
+	*timeout_ms /= 2;
+	return *timeout_ms >= TIMEOUT_MIN_MS;
 }
 
-static int32_t draw(struct lg_traffic *traffic, int32_t n)
+struct lg_exchange lg_request_of(const struct lg_request_type *type, struct lg_client *client, struct lg_source *source,
+				 int64_t intended)
 {
-	return (int32_t)((lg_random(&traffic->random) >> 32) * (uint64_t)n >> 32);
+	return (struct lg_exchange){.intended = intended,
+				    .api = type->api,
+				    .lane = client->lane,
+				    .slot = -1,
+				    .type = type,
+				    .source = source,
+				    .client = client};
 }
 
-/* A leader's JoinGroup would start a rebalance, so the next follower sends it. */
-static struct lg_client *next_client(struct lg_traffic *traffic, const struct lg_source *source)
+bool lg_exchange_add_part(struct lg_exchange *exchange, void *subject, int64_t offset)
 {
-	int i = draw(traffic, source->nclients);
-
-	while (source->api == LG_JOIN_GROUP && !source->clients[i].is_follower)
-		i = (i + 1) % source->nclients;
-	return &source->clients[i];
+	if (!KT_RESERVE(exchange->parts, exchange->part_capacity, (size_t)exchange->nparts + 1))
+		return false;
+	exchange->parts[exchange->nparts++] = (struct lg_part){subject, offset};
+	return true;
 }
 
-/* If the clients are too few to write to all topics at once, they take the others in turn. A partition whose write has
- * failed comes first, as in a client's retry, because its outage lasts until its next acknowledgement. */
-static int32_t produce_slot(struct lg_traffic *traffic, const struct lg_exchange *exchange)
-{
-	const struct lg_workload *workload = traffic->workload;
-	int32_t reach = exchange->source->nclients * exchange->source->class->topics;
-	int32_t skip = draw(traffic, (workload->topics + reach - 1) / reach) * reach;
-	int32_t failed = traffic->failed.n > 0 ? lg_failed_slot_take(&traffic->failed, lg_now()) : -1;
+/* ---- acting ---- */
 
-	if (failed >= 0)
-		return failed;
-	return lg_client_topic(traffic, exchange->client, skip) * workload->partitions +
-	       draw(traffic, workload->partitions);
+void lg_client_wake(struct lg_traffic *traffic, struct lg_client *client)
+{
+	struct lg_client_list *list = &traffic->ready;
+
+	if (client->is_ready)
+		return;
+	client->is_ready = true;
+	client->next_ready = NULL;
+	*(list->first ? &list->last->next_ready : &list->first) = client;
+	list->last = client;
 }
 
-/* -1 unless the request goes to a leader. */
-static int32_t choose_slot(struct lg_traffic *traffic, const struct lg_exchange *exchange)
+void lg_client_wake_soon(struct lg_traffic *traffic, struct lg_client *client)
 {
-	const struct lg_client *client = exchange->client;
+	struct lg_client_list *list = &traffic->pausing;
 
-	if (exchange->api == LG_PRODUCE && !client->transactor)
-		return produce_slot(traffic, exchange);
-	if (exchange->api == LG_PRODUCE)
-		return lg_assigned_slot(traffic, client->assigned);
-	if (exchange->api == LG_FETCH)
-		return lg_assigned_slot(traffic, &client->assigned[draw(traffic, client->nassigned)]);
-	if (exchange->api == LG_LIST_OFFSETS)
-		return client->first_topic * traffic->workload->partitions +
-		       draw(traffic, traffic->workload->partitions);
-	return -1;
+	if (client->is_pausing)
+		return;
+	if (!list->first)
+		traffic->resume_at = lg_now() + LG_SHORT_PAUSE / 2;
+	client->is_pausing = true;
+	client->next_pausing = NULL;
+	*(list->first ? &list->last->next_pausing : &list->first) = client;
+	list->last = client;
 }
 
-/* A cycle whose clients all wait gives its turn to another source. Every workload has a source without a cycle. */
-static void choose_client(struct lg_traffic *traffic, int role, struct lg_exchange *exchange)
+static void act(struct lg_traffic *traffic, struct lg_client *client, int64_t now)
 {
-	struct lg_source *source = next_source(traffic, &traffic->phases[role]);
-
-	while (source->cycle && !lg_cycle_idle_client(source))
-		source = &traffic->sources[(source - traffic->sources + 1) % traffic->nsources];
-	exchange->source = source;
-	exchange->client = source->cycle ? lg_cycle_idle_client(source) : next_client(traffic, source);
-	if (source->api == LG_HEARTBEAT)
-		exchange->client->has_beaten = true;
+	if (client->producer) {
+		lg_producer_act(traffic, client, now);
+		lg_transaction_act(traffic, client, now);
+	}
+	if (client->consumer) {
+		lg_consumer_act(traffic, client->consumer, now);
+		lg_commits_act(traffic, client->consumer, now);
+		lg_fetches_act(traffic, client->consumer, now);
+	}
+	if (client->cycles)
+		lg_source_resume(traffic, client, now);
 }
 
-static void choose(struct lg_feed *feed, int role, struct lg_exchange *exchange)
+/* A client that is woken meanwhile acts in the next round. */
+static void follow_up(struct lg_feed *feed)
 {
 	struct lg_traffic *traffic = lg_traffic_of(feed);
-	int reconnect_every = traffic->workload->reconnect_every;
-	const struct lg_source *source;
+	struct lg_client *client = traffic->ready.first;
 
-	exchange->source = &traffic->keep_alive;
-	exchange->client = lg_groups_idle_member(traffic);
-	if (!exchange->client)
-		choose_client(traffic, role, exchange);
-	source = exchange->source;
-	exchange->api = source->cycle ? lg_cycle_step(source, exchange->client).api : source->api;
-	exchange->slot = choose_slot(traffic, exchange);
-	if (source->cycle)
-		exchange->client->is_waiting = true;
-	traffic->requests[role]++;
-	exchange->ends_connection = reconnect_every > 0 && traffic->requests[role] % reconnect_every == 0;
+	traffic->ready.first = NULL;
+	for (struct lg_client *next; client; client = next) {
+		next = client->next_ready;
+		client->is_ready = false;
+		act(traffic, client, lg_now());
+	}
+}
+
+static void wake_due_clients(struct lg_traffic *traffic, int64_t now)
+{
+	for (struct lg_client *client; now >= traffic->resume_at && (client = traffic->pausing.first);) {
+		traffic->pausing.first = client->next_pausing;
+		client->is_pausing = false;
+		lg_client_wake(traffic, client);
+	}
+	if (now < traffic->review_at)
+		return;
+	traffic->review_at = now + REVIEW_INTERVAL;
+	for (int g = 0; g < traffic->workload->totals.groups; g++)
+		if (!traffic->groups[g].is_settled)
+			lg_group_review(traffic, &traffic->groups[g], now);
+	for (int i = 0; i < traffic->workload->totals.clients; i++)
+		lg_client_wake(traffic, &traffic->clients[i]);
+	if (lg_traffic_counts(traffic))
+		lg_readings_review(traffic, now);
+}
+
+static bool tick(struct lg_feed *feed, int64_t now)
+{
+	struct lg_traffic *traffic = lg_traffic_of(feed);
+
+	if (lg_roles_tick(&traffic->roles, now))
+		lg_traffic_publish_roles(traffic);
+	wake_due_clients(traffic, now);
+	lg_fetches_pace(traffic, now);
+	follow_up(feed);
+	feed->tick_at = lg_fetches_pace(traffic, now);
+	feed->tick_at = MIN(feed->tick_at, traffic->review_at);
+	if (traffic->pausing.first)
+		feed->tick_at = MIN(feed->tick_at, traffic->resume_at);
+	if (traffic->ready.first)
+		feed->tick_at = now;
+	return traffic->roles.is_stale || traffic->roles.is_looking;
 }
 
 /* ---- routing ---- */
 
 struct lg_coordinator *lg_exchange_coordinator(const struct lg_exchange *exchange)
 {
-	switch (exchange->api) {
-	case LG_COMMIT:
-	case LG_HEARTBEAT:
-	case LG_JOIN_GROUP:
-	case LG_SYNC_GROUP:
-	case LG_LEAVE_GROUP:
-	case LG_OFFSET_FETCH:
-	case LG_DESCRIBE_GROUPS:
-	case LG_TXN_COMMIT:
-		return exchange->client->group->coordinator;
-	case LG_INIT_PRODUCER_ID:
-	case LG_ADD_PARTITIONS:
-	case LG_ADD_OFFSETS:
-	case LG_END_TXN:
-		return exchange->source->cycle ? exchange->client->transactor->coordinator : NULL;
-	default:
-		return NULL;
-	}
+	if (exchange->type->target == LG_TO_GROUP)
+		return exchange->client->consumer->group->coordinator;
+	return exchange->type->target == LG_TO_TRANSACTION ? exchange->client->producer->coordinator : NULL;
 }
 
-/* A group's requests wait while it forms again. */
+/* A client asks a broker to which it has a connection anyway. */
+static int32_t any_broker(const struct lg_traffic *traffic, const struct lg_client *client)
+{
+	int32_t node = client->consumer ? client->consumer->group->coordinator->node
+					: traffic->roles.leaders[traffic->topics[client->topics[0]].first_slot];
+
+	return node >= 0 ? node : LG_ANY_BROKER;
+}
+
 static int32_t route(struct lg_feed *feed, const struct lg_exchange *exchange)
 {
-	const struct lg_coordinator *coordinator;
+	const struct lg_traffic *traffic = lg_traffic_of(feed);
+	const struct lg_coordinator *coordinator = lg_exchange_coordinator(exchange);
 
-	if (exchange->slot >= 0)
-		return lg_traffic_of(feed)->roles.leaders[exchange->slot];
-	coordinator = lg_exchange_coordinator(exchange);
-	if (!coordinator)
-		return LG_ANY_BROKER;
-	if (coordinator->route.role == KC_GROUP_COORDINATOR && exchange->client->group->state != LG_GROUP_STABLE)
-		return LG_NO_ROUTE;
-	return coordinator->node;
+	if (exchange->type->target == LG_TO_LEADER)
+		return traffic->roles.leaders[exchange->slot];
+	if (exchange->type->target == LG_TO_FETCHER)
+		return lg_fetch_route(traffic, exchange);
+	return coordinator ? coordinator->node : any_broker(traffic, exchange->client);
+}
+
+/* A new leader may lack the records that only the former one has acknowledged. */
+static void note_leader(struct lg_traffic *traffic, int32_t index)
+{
+	struct lg_slot *slot = &traffic->slots[index];
+	int32_t leader = traffic->roles.leaders[index], epoch = traffic->roles.epochs[index];
+
+	if (leader < 0 || (leader == slot->leader && epoch == slot->epoch))
+		return;
+	slot->leader = leader;
+	slot->epoch = epoch;
+	if (traffic->load)
+		lg_ledger_note_new_leader(traffic->load->ledger, index);
 }
 
 void lg_traffic_publish_roles(struct lg_traffic *traffic)
@@ -155,11 +191,14 @@ void lg_traffic_publish_roles(struct lg_traffic *traffic)
 	traffic->feed.brokers = traffic->roles.brokers;
 	traffic->feed.nbrokers = traffic->roles.nbrokers;
 	traffic->feed.epoch++;
+	traffic->review_at = 0;
+	for (int32_t slot = 0; slot < traffic->roles.npartitions; slot++)
+		note_leader(traffic, slot);
 }
 
 int lg_traffic_refresh(struct lg_traffic *traffic, int64_t deadline, struct kt_err *err)
 {
-	for (int i = 0; i < traffic->roles.ncoordinators; i++)
+	for (int i = 0; i < traffic->roles.ncoordinators && traffic->stage != LG_CLOSED; i++)
 		traffic->roles.coordinators[i].is_doubted = true;
 	lg_roles_await(&traffic->roles, deadline, err);
 	lg_traffic_publish_roles(traffic);
@@ -171,8 +210,14 @@ static void suspect(struct lg_feed *feed, int32_t node)
 	struct lg_traffic *traffic = lg_traffic_of(feed);
 
 	/* In a measurement, a slow plugin must not cause further requests. */
-	if (traffic->load)
+	if (traffic->spec.is_load || traffic->stage == LG_CLOSING)
 		lg_roles_suspect(&traffic->roles, node);
+}
+
+static void lose(struct lg_feed *feed, bool was_open, const struct kt_err *cause)
+{
+	if (!was_open)
+		lg_traffic_of(feed)->trouble = *cause;
 }
 
 /* The requests on an ignored connection get an unknown outcome, which the phase must allow. */
@@ -181,17 +226,6 @@ static void adjust_patience(struct lg_feed *feed, struct lg_patience *patience)
 	const struct lg_load *load = lg_traffic_of(feed)->load;
 
 	patience->drops_ignored = load && load->phase->allowed.retriable;
-}
-
-static bool tick(struct lg_feed *feed, int64_t now)
-{
-	struct lg_traffic *traffic = lg_traffic_of(feed);
-
-	if (lg_roles_tick(&traffic->roles, now))
-		lg_traffic_publish_roles(traffic);
-	if (lg_groups_tick(traffic, now))
-		feed->epoch++;
-	return traffic->roles.is_stale || traffic->roles.is_looking || traffic->forming;
 }
 
 /* A broker that denies a role is right only if the role has moved. */
@@ -215,11 +249,11 @@ static int settle(struct lg_feed *feed, struct kt_err *err)
 
 static int choose_version(const struct lg_traffic *traffic, const struct lg_exchange *exchange, int newest)
 {
-	enum lg_api api = exchange->api;
-	int limit = client_limits[api];
+	const struct lg_producer *producer = exchange->client->producer;
+	int limit = client_limits[exchange->api];
 
-	if (!limit && exchange->client->transactor && !traffic->has_kip890)
-		limit = explicit_limits[api];
+	if (!limit && producer && producer->transactional_id && !traffic->has_kip890)
+		limit = explicit_limits[exchange->api];
 	return limit ? MIN(limit, newest) : newest;
 }
 
@@ -233,16 +267,33 @@ static struct kw_str client_id(const struct lg_traffic *traffic, const struct lg
 	return kw_str(id);
 }
 
+static void name_client(const struct lg_feed *feed, int32_t lane, char id[LG_CLIENT_ID_SIZE])
+{
+	const struct lg_traffic *traffic = (const struct lg_traffic *)feed;
+
+	client_id(traffic, traffic->lane_clients[lane], id);
+}
+
+/* The client seems to restart after this request: it gets a new connection, and a new client id. */
+static void restart_if_due(struct lg_traffic *traffic, struct lg_exchange *exchange)
+{
+	int every = traffic->workload->reconnect_every;
+
+	if (every == 0 || traffic->requests < every || !exchange->source)
+		return;
+	traffic->requests -= every;
+	exchange->ends_connection = true;
+	snprintf(exchange->client->suffix, sizeof exchange->client->suffix, "-restarted-%lld",
+		 (long long)++traffic->reconnects);
+}
+
 static int put(struct lg_feed *feed, struct lg_exchange *exchange, const int16_t *newest, struct kw_buf *out,
 	       struct kt_err *err)
 {
-	static lg_builder *const builders[] = {lg_build_produce,   lg_build_fetch,    lg_build_commit,
-					       lg_build_heartbeat, lg_build_metadata, lg_build_rare};
 	struct lg_traffic *traffic = lg_traffic_of(feed);
 	int key = lg_api_keys[exchange->api], version = choose_version(traffic, exchange, newest[exchange->api]);
 	char id[LG_CLIENT_ID_SIZE];
-	lg_builder *build = exchange->source->cycle ? lg_cycle_step(exchange->source, exchange->client).build
-						    : builders[MIN(exchange->api, LG_FIRST_RARE)];
+	size_t before = out->n;
 	const void *request;
 
 	if (version < lg_oldest_versions[exchange->api])
@@ -250,10 +301,13 @@ static int put(struct lg_feed *feed, struct lg_exchange *exchange, const int16_t
 			       kw_api_name(key), lg_oldest_versions[exchange->api], (int)exchange->node);
 	exchange->version = version;
 	kw_arena_reset(&traffic->scratch);
-	request = build(traffic, exchange);
+	request = exchange->type->build(traffic, exchange);
 	if (!request)
 		return kt_fail(err, KT_ENOMEM, "out of memory for a %s request", kw_api_name(key));
-	return lg_exchange_encode(exchange, client_id(traffic, exchange->client, id), request, out, err);
+	if (lg_exchange_encode(exchange, client_id(traffic, exchange->client, id), request, out, err))
+		return err->code;
+	restart_if_due(traffic, exchange);
+	return lg_traffic_count(traffic, exchange, out->n - before, err);
 }
 
 static void count_sent(struct lg_feed *feed, struct lg_exchange *first)
@@ -261,31 +315,25 @@ static void count_sent(struct lg_feed *feed, struct lg_exchange *first)
 	struct lg_load *load = lg_traffic_of(feed)->load;
 
 	for (const struct lg_exchange *exchange = first; load && exchange; exchange = exchange->next) {
+		if (!exchange->source)
+			continue;
 		lg_meter_sent(&load->meter, exchange->intended, exchange->sent, 1);
-		load->counters.operations++;
 		load->counters.held += exchange->was_held;
 		load->last_sent = exchange->sent;
 	}
 }
 
-/* One of the clients gets a new client id. */
-static void name_successor(struct lg_feed *feed, char id[LG_CLIENT_ID_SIZE])
-{
-	struct lg_traffic *traffic = lg_traffic_of(feed);
-	struct lg_client *client = &traffic->clients[traffic->reconnects++ % traffic->workload->clients];
-
-	snprintf(client->suffix, sizeof client->suffix, "-restarted-%lld", (long long)traffic->reconnects);
-	client_id(traffic, client, id);
-}
-
-const struct lg_feed_ops lg_traffic_ops = {.choose = choose,
+const struct lg_feed_ops lg_traffic_ops = {.arrive = lg_traffic_arrive,
 					   .route = route,
 					   .put = put,
 					   .take = lg_traffic_take,
+					   .hold = lg_producer_hold,
+					   .follow_up = follow_up,
 					   .write = count_sent,
 					   .fail = lg_traffic_fail,
 					   .suspect = suspect,
+					   .lose = lose,
 					   .adjust_patience = adjust_patience,
 					   .tick = tick,
-					   .name_successor = name_successor,
+					   .name_client = name_client,
 					   .settle = settle};

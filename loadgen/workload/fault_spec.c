@@ -41,7 +41,7 @@ static bool has_role(const struct lg_phase *phase, int target)
 	bool copies = phase->groups[LG_COPY].members > 0;
 
 	if (phase->workload && target == LG_TARGET_GROUP_COORDINATOR)
-		return phase->workload->groups > 0;
+		return phase->workload->totals.groups > 0;
 	if (target == LG_TARGET_GROUP_COORDINATOR)
 		return copies || phase->groups[LG_CONSUME].members > 0;
 	return target != LG_TARGET_TRANSACTION_COORDINATOR || copies || lg_phase_has_transactions(phase);

@@ -57,14 +57,31 @@ int lg_phase_load_workload(struct lg_plan *plan, struct lg_phase *phase, const c
 	phase->topic = "";
 	if (!phase->engine_named)
 		phase->engine = LG_WIRE;
-	if (!has_rate)
+	if (!has_rate && !workload->is_relative)
 		phase->rate.from = phase->rate.to = workload->rate;
-	for (int i = 0; i < workload->nproducers; i++) {
-		if (has_acks)
-			workload->producers[i].acks = phase->acks;
-		else if (workload->producers[i].acks == 1)
+	for (struct lg_producer_class *class = workload->producers; class < workload->producers + workload->nproducers;
+	     class++) {
+		if (has_acks && !class->transaction)
+			class->acks = phase->acks;
+		else if (!has_acks && class->acks == 1)
 			phase->acks = 1;
+		class->is_idempotent &= class->acks == -1;
 	}
+	return 0;
+}
+
+/* A worker's part of the rate is that of its clients. */
+static int divide_workload(const struct lg_plan *plan, struct lg_phase *phase, struct kt_err *err)
+{
+	double whole = phase->workload->rate;
+
+	if (lg_workload_split(phase->workload, plan->worker.index, plan->worker.count, err))
+		return err->code;
+	if (phase->workload->is_shared && !plan->start_at)
+		return kt_fail(err, KT_EUSAGE, "the workers must share the topics of phase %s, and need the same "
+			       "--start-at to name them", phase->name);
+	phase->rate.from *= phase->workload->rate / whole;
+	phase->rate.to *= phase->workload->rate / whole;
 	return 0;
 }
 
@@ -82,6 +99,10 @@ int lg_plan_divide(struct lg_plan *plan, struct kt_err *err)
 		if (plan->phases[i].until_steps)
 			return kt_fail(err, KT_EUSAGE, "a phase with \"untilStepsDone\" cannot be split among several "
 				       "workers (--worker)");
+		if (plan->phases[i].workload && divide_workload(plan, &plan->phases[i], err))
+			return err->code;
+		if (plan->phases[i].workload)
+			continue;
 		rate->from /= workers;
 		rate->to /= workers;
 		rate->count = rate->count / workers + (plan->worker.index < rate->count % workers);
@@ -149,11 +170,11 @@ static int check_illegal(const struct lg_phase *phase, const struct lg_illegal *
 
 static bool writes_records(const struct lg_workload *workload)
 {
-	double share = workload->transactions.share;
+	double rate = 0;
 
 	for (int i = 0; i < workload->nproducers; i++)
-		share += workload->producers[i].share;
-	return share > 0;
+		rate += workload->producers[i].rate;
+	return rate > 0;
 }
 
 /* A workload describes its producers and consumers itself. */
@@ -185,7 +206,7 @@ static int check_workload(const struct lg_phase *phase, const char **member, str
 	*member = "workload";
 	if (!writes_records(phase->workload))
 		return kt_fail(err, KT_EUSAGE, "the workload writes no records, so a load could verify nothing; add "
-			       "\"producers\" with a \"share\" above 0");
+			       "\"producers\" with a rate above 0");
 	*member = "duration";
 	return phase->rate.seconds > 0 ? 0 : kt_fail(err, KT_EUSAGE, "a workload needs a duration");
 }

@@ -171,7 +171,10 @@ static inline const char *lg_phase_unit(const struct lg_phase *phase)
 }
 static inline bool lg_phase_has_transactions(const struct lg_phase *phase)
 {
-	return phase->workload ? phase->workload->transactions.share > 0 : phase->transaction > 0;
+	for (int i = 0; phase->workload && i < phase->workload->nproducers; i++)
+		if (phase->workload->producers[i].transaction > 0)
+			return true;
+	return phase->transaction > 0;
 }
 /* Judges what no single member shows, like an illegal record that the engine cannot make. On failure *member names the
  * member that is at fault. */

@@ -98,6 +98,12 @@ static void read_headers(struct kt_obj *parent, struct lg_shape *shape)
 			kt_obj_fail(&obj, why.code == KT_ELIMIT ? NULL : name, why.code, "%s", why.text);
 }
 
+void lg_shape_read_fields(struct lg_shape *shape, struct kt_obj *obj)
+{
+	read_key(obj, shape);
+	read_headers(obj, shape);
+}
+
 const char *lg_read_path(struct kt_obj *obj, const char *member, struct kw_arena *arena)
 {
 	const char *document = obj->doc->name, *slash = strrchr(document, '/'), *path = NULL;
@@ -116,8 +122,7 @@ void lg_shape_read(struct lg_shape *shape, struct kt_obj *obj, struct kw_arena *
 	struct kt_err why = {0};
 	char text[500];
 
-	read_key(obj, shape);
-	read_headers(obj, shape);
+	lg_shape_read_fields(shape, obj);
 	files.values = lg_read_path(obj, "payloadFile", arena);
 	files.invalid = lg_read_path(obj, "invalidPayloadFile", arena);
 	files.keys = lg_read_path(obj, "keyFile", arena);

@@ -17,6 +17,8 @@ int lg_shape_load(struct lg_shape *shape, const struct lg_shape_files *files, st
 int lg_shape_add_header(struct lg_shape *shape, const char *name, const char *value, struct kt_err *err);
 /* Reads a path that is relative to the document. NULL if the member is absent. */
 const char *lg_read_path(struct kt_obj *obj, const char *member, struct kw_arena *arena);
+/* Reads key and headers. */
+void lg_shape_read_fields(struct lg_shape *shape, struct kt_obj *obj);
 /* Reads key, keyFile, headers, payloadFile, payloadFormat and invalidPayloadFile. Paths are relative to the document.
  */
 void lg_shape_read(struct lg_shape *shape, struct kt_obj *obj, struct kw_arena *arena);

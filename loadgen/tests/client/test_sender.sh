@@ -106,7 +106,7 @@ done
 # With so few descriptors, the fakebroker accepts 32 connections.
 ulimit -n 128
 start --port 0 --threads 1 || exit 1
-echo '{"connections": 100, "producers": [{"share": 1}]}' >"$dir/workload.json"
+echo '{"format": 2, "producers": [{"clients": 100, "rate": 1}]}' >"$dir/workload.json"
 expect 3 'too many connections' "$build/loadgen" produce -b "$bootstrap" --workload "$dir/workload.json" -d 1
 says 'broker 1 accepted only [0-9]+ of 100 connections: .*max.connections.per.ip'
 omits 'TLS is not blamed' TLS

@@ -70,18 +70,22 @@ static int set_up(void **state)
 	socklen_t size = sizeof address;
 
 	(void)state;
-	test = (struct fixture){.feed = {&ops, &test.node, 1, 0}, .node.id = NODE, .window.rate = 1, .route = NODE};
+	test = (struct fixture){.feed = {.ops = &ops, .brokers = &test.node, .nbrokers = 1},
+				.node.id = NODE,
+				.window.rate = 1,
+				.route = NODE};
 	test.listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	if (test.listener < 0 || bind(test.listener, (struct sockaddr *)&address, size) || listen(test.listener, 1) ||
 	    getsockname(test.listener, (struct sockaddr *)&address, &size) ||
 	    lg_sender_new(&spec, &test.feed, &test.sender, &test.err))
 		return -1;
-	test.link = test.sender->peers[0]->links;
+	test.link = test.sender->peers[0]->lanes[0]->links;
 	if (kc_connect("127.0.0.1", ntohs(address.sin_port), NULL, kc_now_ms() + DEADLINE_MS, &test.link->conn,
 		       &test.err))
 		return -1;
 	test.accepted = accept(test.listener, NULL, NULL);
-	test.link->peer->nopen++;
+	test.link->lane->nopen++;
+	test.link->lane->peer->nopen++;
 	lg_link_update(test.link);
 	lg_sender_begin(test.sender, &test.feed, &test.window, &test.err);
 	return 0;

@@ -2,34 +2,36 @@
 # A verified load of a workload: what reaches the brokers, what the verification finds, and what is left afterwards.
 cd "$(dirname "$0")/../../.." || exit 2
 . fixtures/tests/checks.sh
-# A ramp is not inconclusive if a busy machine falls behind it.
+. loadgen/tests/traffic/workloads.sh
 produce() { with_defaults '--rate 1999:2001 -d 0.3' "$build/loadgen" produce -b "$bootstrap" --out "$dir/out" "$@"; }
-result=$dir/out/result.json
-leaves_nothing() {
-	check 'no topic stays' control_holds status 'all(.topics[].name; startswith("kassay-loadgen") | not)'
-	equal 'no group stays' "$(count_groups kassay-loadgen)" 0
-}
 verified='.phases[0] | .records.sent > 0 and .records.sent == .total.read and .workload.requests == .workload.responses'
 
 start --port 0 --nodes 3 --set group.initial.rebalance.delay.ms=0 || exit 1
 expect 0 'mixed on three brokers' produce --workload mixed --json
-says '^  Heartbeat  .* 6\.[0-9] %'
 says 'partitions 300, replication factor 3'
 holds "$result" "$verified"
-holds "$result" '.phases[0].workload | (.requests - 600 | fabs) <= 1 and
-	(.apis | map_values(.count / 6 | round) | [.Produce, .Fetch, .OffsetCommit, .Metadata]) == [45, 40, 5, 2]'
+holds "$result" '.phases[0].workload | .connections > 600 and (.brokers | map(.requests) | add) == .requests and
+	(.apis | map_values(.count / 6 | round) | [.Produce, .OffsetCommit, .Metadata]) == [39, 4, 2]'
 check '--json ends the output with the result' is_true <(tail -1 "$dir/log"; cat "$result") '. == input'
 check 'topics are named by their ids' control_holds 'requests?api=Produce' \
 	'length > 0 and all(.request.header.requestApiVersion == 13)'
 leaves_nothing
 
+echo '{"topics": 4, "partitions": 3, "producers": [{"share": 45}], "metadata": 5,
+	"consumers": [{"groups": 2, "topics": 2, "fetch": 1, "heartbeat": 44, "commit": 5}]}' >"$dir/old.json"
+expect 0 'a file of format 1' produce --workload "$dir/old.json"
+holds "$result" '.phases[0].workload | .producers[0].acks == "all" and
+	(.apis | map_values(.count / 6 | round) | [.Produce, .Heartbeat, .OffsetCommit, .Metadata]) == [45, 44, 5, 5]'
+check 'its consumers neither wait nor have sessions' control_holds 'requests?api=Fetch' \
+	'map(select(.request.header.clientId | test("consumer-[12]$")) | .request.body) | length > 0 and
+	all(.maxWaitMs == 0 and .sessionEpoch == -1)'
 cat >"$dir/wide.json" <<'EOF'
 {"topics": 2, "partitions": 3, "rate": 100, "connections": 7,
  "producers": [{"share": 1, "topics": 2, "partitions": 3, "records": 5, "size": 500}]}
 EOF
 expect '0 4' "a workload's own rate, and requests wider than a broker's partitions" \
 	"$build/loadgen" produce -b "$bootstrap" --workload "$dir/wide.json" -d 0.2 --out "$dir/out"
-holds "$result" '.phases[0] | .workload.requests == 20 and .workload.connections == 7 and
+holds "$result" '.phases[0] | .workload.requests == 20 and .workload.connections == 3 and
 	.records.valueBytes == 20 * 15000'
 echo '{"producers": [{"share": 1, "records": 100, "size": 20}]}' >"$dir/small.json"
 expect 0 'values that are smaller than a stamp' produce --workload "$dir/small.json" --rate 99:101 --key 2
@@ -37,7 +39,7 @@ holds "$result" '.phases[0] | .records.valueBytes / .workload.requests | 2000 <=
 
 rules '{"match": {"api": "Fetch", "clientId": "*-consumer-*", "nth": 3},
 	"action": {"error": "NOT_LEADER_OR_FOLLOWER"}}'
-jq '.topics = 4 | .reconnectEvery = 50 | .consumers[0].groups = 1' \
+jq '.topics[0].count = 4 | .reconnectEvery = 50 | .consumers[0].groups = 1' \
 	fixtures/scenarios/workload-churn.json >"$dir/churn.json"
 expect 1 'an error that is not allowed' produce --workload "$dir/churn.json"
 says 'unexpected result .* NOT_LEADER_OR_FOLLOWER'
@@ -85,11 +87,6 @@ holds "$result" '.phases[0].workload | .failed.DescribeConfigs == .apis.Describe
 jq -n '{producers: [{share: 1}], consumers: [{groups: 2, fetch: 4, commit: 4, heartbeat: 0}]}' >"$dir/parts.json"
 broken 'commits or heartbeats of group .*-1 in phase' \
 	'{"match": {"api": "OffsetCommit", "group": "*-1"}, "action": {"error": "REQUEST_TIMED_OUT"}}'
-broken 'got no records, although' '{"match": {"api": "Fetch", "clientId": "*consumer*"},
-	"action": {"set": {"responses.partitions.records": null}}}'
-rules '{"match": {"api": "OffsetCommit"}, "action": {"ackWithoutApply": true}}'
-expect 1 'commits that are lost' produce --workload "$dir/parts.json"
-says 'wrong committed offsets; group .* committed offset [0-9]+, but OffsetFetch returns -1'
 jq -n '{producers: [{share: 1}], consumers: [{fetch: 0, heartbeat: 1}]}' >"$dir/parts.json"
 ! thorough || drain=3 broken 'had not formed again' \
 	'{"match": {"api": "Heartbeat"}, "action": {"error": "UNKNOWN_MEMBER_ID"}}' \
@@ -110,13 +107,14 @@ while IFS='|' read -r options message; do
 	# shellcheck disable=SC2086 # several options
 	expect 2 "$options is rejected" produce $options
 	says "$message"
-done <<'EOF'
+done <<EOF
 -t a -t b|given twice
 --workload mixed -t a|--topic cannot be combined
 --workload mixed -e rdkafka|combined with the rdkafka engine
 --workload mixed --acks 0|combined with acks=0
 --workload mixed --group 2|combined with a consumer group
 --workload mixed --replication-factor 4|is 4, but the cluster has 3 brokers
+--workload $dir/old.json --rate 2x|needs a workload that has a rate
 --workload absent.json|absent.json
 EOF
 
@@ -131,14 +129,12 @@ relayed() {
 }
 echo '{"topics": 2, "connections": 1, "producers": [{"share": 2}],
 	"consumers": [{"groups": 2, "fetch": 1, "heartbeat": 0}]}' >"$dir/plain.json"
-findings='.phases[0].total | del(.fates, .read) | with_entries(select(.value != 0))'
 start --port 0 --set group.initial.rebalance.delay.ms=0 || exit 1
 expect 0 'a relay without a fault' relayed none
 leaves_nothing
 expect 1 'lost records' relayed drop
 holds "$result" "($findings) == {lost: 2}"
 says 'kassay-loadgen-[0-9a-f]+-1-0: lost offsets 3 to 4'
-says 'producers of the workload use acks=1'
 check 'their topics stay' control_holds status 'any(.topics[].name; startswith("kassay-loadgen"))'
 says 'topics and groups "kassay-loadgen-[0-9a-f]+-\*" were not deleted; `conformance cleanup` removes'
 expect 0 'and so it does' "$build/conformance" cleanup -b "$bootstrap"
@@ -150,7 +146,31 @@ holds "$result" "($findings) == {corrupt: 2}"
 expect 1 'records without a stamp' relayed null-value
 holds "$result" '.phases[0].total.corrupt >= 2'
 says 'a consumer of .* none that loadgen has sent'
-expect 1 'records that only the consumers get changed' relayed early-value
-says 'a consumer of kassay-loadgen-[0-9a-f]+-1-0 got a corrupt record at offset [34]'
+for protocol in classic consumer; do
+	jq -n --arg protocol $protocol '{format: 2, topics: [{count: 2}], producers: [{rate: 500}],
+		consumers: [{$protocol}]}' >"$dir/plain.json"
+	expect 1 "$protocol: records that only the consumers get changed" relayed early-value
+	says 'a consumer of kassay-loadgen-[0-9a-f]+-1-0 got a corrupt record at offset [34]'
+	expect 1 "$protocol: lost records" relayed drop
+	holds "$result" "($findings) == {lost: 2}"
+done
+
+while IFS='|' read -r members message; do
+	describe "$members"
+	expect 2 "$members is rejected" produce --workload "$workload"
+	says "workload.json:[0-9]+: .*$message"
+done <<'EOF'
+producers: [{rate: 1, topics: "orders"}]|no class of topics is named "orders"
+producers: [{share: 1}]|"rate"
+rate: 5, producers: [{rate: 10}]|must be at least 10
+producers: [{rate: 1, acks: "1", idempotent: true}]|needs "acks"
+producers: [{rate: 1, acks: "1", transactions: {}}]|needs an idempotent producer
+topics: [{cleanupPolicy: "compact"}], producers: [{rate: 1}]|needs a "key"
+topics: [{partitions: 2, weights: [1]}]|one number for each of the 2 partitions
+topics: [{name: "a"}, {name: "a"}]|is named "a" too
+topics: [{partitions: 2}, {}], consumers: [{topicsPerGroup: 1, members: 2}]|must not exceed 1
+format: 1, topics: [{}]|needs "format": 2
+format: 3|format
+EOF
 
 finish

@@ -3,13 +3,14 @@
 cd "$(dirname "$0")/../../.." || exit 2
 . fixtures/tests/checks.sh
 
-jq '.topics = 4 | .consumers[0].groups = 2 | .rate = 500' fixtures/scenarios/workload-churn.json >"$dir/churn.json"
+jq '.topics[0].count = 4 | .consumers[0].groups = 2 | .producers[].clients = 4' fixtures/scenarios/workload-churn.json \
+	>"$dir/churn.json"
 kinds='"kill"'
 ! thorough || kinds='"kill", "pause", "isolate"'
 jq -n "def fault(k; t): {after: 0.05, fault: {kind: k, target: t, seconds: 0.2}};
 	{topics: [{name: \"t\", replicationFactor: 3}],
 	 phases: [{name: \"plain\", topic: \"t\", engine: \"wire\", records: 20},
-		{name: \"churn\", workload: \"churn.json\", duration: 3600, untilStepsDone: true,
+		{name: \"churn\", workload: \"churn.json\", rate: 500, duration: 3600, untilStepsDone: true,
 		 allowErrors: [\"retriable\"], drainTimeout: $wait_seconds}],
 	 steps: [({after: 0.5, alterConfigs: {resource: {type: \"topic\", name: \"t\"},
 			set: {\"retention.ms\": \"-1\"}}}),

@@ -82,6 +82,18 @@ equal 'no topic stays' "$(names)" ''
 is_cleaned mine-loadgen cost --workload "$dir/w.json" --validator NonEmptyValue --topic mine
 equal "but the user's does" "$(names)" mine
 
+# A busy broker may apply a dead load's last CreateTopics only while cleanup is deleting.
+rules '{"match": {"api": "Produce"}, "action": {"hold": true}}'
+behind load "$build/loadgen" produce -b "$bootstrap" --workload "$dir/w.json" -d 600
+await 'a load writes' has_hits 1 1
+{ kill -KILL "$last" && wait "$last"; } 2>/dev/null
+late=$(names | grep -oE 'kassay-loadgen-[0-9a-f]+-0\b' | head -1)0
+rules "{\"match\": {\"api\": \"DeleteTopics\", \"nth\": 1},
+	\"action\": {\"events\": [{\"createTopic\": {\"topic\": \"$late\"}}]}}"
+expect 0 'cleanup while a topic appears' "$c" cleanup -b "$bootstrap"
+says "^topic +$late"
+equal 'it does not stay' "$(names)" mine
+
 first=$bootstrap first_control=$control
 start --port 0 --set group.initial.rebalance.delay.ms=0 || exit 1
 rules '{"match": {"api": "Produce", "clientId": "*producer*"}, "action": {"hold": true}}'
