@@ -23,6 +23,7 @@ struct lg_window {
 	double seconds;		   /* 0: one block instead */
 	int64_t enough;		   /* if not 0: after so many requests, it ends as soon as none is outstanding or due */
 	int64_t limit;		   /* if not 0: it ends after so many requests */
+	int most_in_flight;	   /* if not 0: later requests stay due while so many await their response */
 	bool may_drop;		   /* an observer's queue may overflow, although there is a rate */
 	int role;		   /* selects the position in a workload's sequence of APIs */
 	int slices;		   /* that have run before */

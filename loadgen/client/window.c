@@ -18,6 +18,12 @@ static int64_t next_due(const struct lg_window *window, int64_t now)
 	return window->rate > 0 ? window->began + llround(at * 1e9) : now;
 }
 
+static bool has_room(const struct lg_sender *sender)
+{
+	return sender->waiting + sender->feed->deferred == 0 &&
+	       (sender->window->most_in_flight == 0 || sender->in_flight < sender->window->most_in_flight);
+}
+
 static bool has_enough(const struct lg_window *window)
 {
 	return window->enough > 0 && window->requests >= window->enough;
@@ -31,14 +37,14 @@ int lg_sender_run(struct lg_sender *sender, struct lg_feed *feed, struct lg_wind
 	while (!sender->is_broken) {
 		int64_t now = lg_now(), due = INT64_MAX;
 
-		while (!err->code && (due = next_due(window, now)) <= now && sender->waiting + feed->deferred == 0)
+		while (!err->code && (due = next_due(window, now)) <= now && has_room(sender))
 			lg_sender_offer(sender, due);
 		if (sender->in_flight == 0 && err->code)
 			break;
 		if (sender->in_flight + sender->waiting + feed->deferred == 0 &&
 		    !lg_sender_backlog(sender).is_connecting && (due == INT64_MAX || (due > now && has_enough(window))))
 			break;
-		lg_sender_poll(sender, sender->waiting + feed->deferred > 0 || err->code ? INT64_MAX : due);
+		lg_sender_poll(sender, !has_room(sender) || err->code ? INT64_MAX : due);
 	}
 	if (sender->in_flight + sender->waiting > 0)
 		lg_sender_end(sender);

@@ -189,6 +189,7 @@ int lg_combine_pairs(struct lg_cost *pairs, size_t n, struct lg_cost *cost, stru
 	cost->has_cpu = pairs->has_cpu;
 	cost->rate = pairs->rate;
 	cost->connections = pairs->connections;
+	cost->yield = pairs->yield;
 	check_warm_ups(&all);
 	for (int i = 0; i < AVERAGES; i++)
 		combine(&all, average, i);

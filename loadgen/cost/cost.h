@@ -148,6 +148,7 @@ struct lg_cost {
 	struct lg_memory memory;
 	struct lg_stalls stalls[2];
 	int connections;
+	double yield;                /* see lg_ruler_yield() */
 	double rate, achieved[2];    /* the requests per second that were due, and that A and B handled */
 	char warning[200];           /* that the rate was not reached, or "" */
 	bool throttled;              /* a quota applied */

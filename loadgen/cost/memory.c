@@ -129,7 +129,7 @@ static int run_window(struct stage *stage, int side, struct lg_window window, st
 	}
 	if (lg_ruler_measure(stage->ruler, side, &window, err) || take_reading(stage->ruler, side, &now, err))
 		return err->code;
-	round->requests[side] = (double)window.requests;
+	round->requests[side] = (double)window.answered;
 	stage->total.requests[side] += round->requests[side];
 	for (int i = 0; i < COUNTERS; i++) {
 		round->added[i][side] = now.v[i] - last->v[i];
@@ -308,7 +308,9 @@ static int run_pass(struct stage *stage, double seconds, struct kt_err *err)
 	struct lg_ruler *ruler = stage->ruler;
 	int64_t before = ruler->sides[LG_B].requests;
 	struct lg_window window = {
-		.rate = stage->paced ? ruler->rate : 0, .seconds = seconds, .limit = before / (int64_t)stage->n + 1};
+		.rate = stage->paced ? ruler->rate : 0,
+		.seconds = seconds,
+		.limit = (int64_t)((double)before / (double)stage->n / lg_ruler_yield(ruler, stage->paced)) + 1};
 
 	for (size_t i = 0; i < stage->n; i++) {
 		int first = (int)(lg_random(&stage->random) >> 63);

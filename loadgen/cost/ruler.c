@@ -256,10 +256,10 @@ int lg_ruler_measure(struct lg_ruler *ruler, int which, struct lg_window *window
 	if (send_window(ruler, which, window, err))
 		return err->code;
 	add_when_quiet(ruler, which, from, ruler->queued ? QUIET : 0);
-	side->requests += window->requests;
-	if (which == LG_A && window->rate > 0) {
-		ruler->arrivals += window->requests;
-		ruler->answered += window->answered;
+	side->requests += window->answered;
+	if (which == LG_A) {
+		ruler->yields[window->rate > 0].arrivals += window->requests;
+		ruler->yields[window->rate > 0].answered += window->answered;
 	}
 	if (side->brokers->failure.code)
 		return kt_fail(err, side->brokers->failure.code, "%s", side->brokers->failure.text);

@@ -27,6 +27,10 @@ struct lg_side {
 	double timer_share;            /* of a core, without requests */
 };
 
+struct lg_yield {
+	int64_t arrivals, answered;
+};
+
 struct lg_ruler {
 	const struct lg_cost_spec *spec;
 	const struct lg_cost_target *target;
@@ -46,7 +50,7 @@ struct lg_ruler {
 	int64_t dropped;               /* exchanges that found a queue full at maximum throughput */
 	bool short_of_memory;          /* B leaks so fast that further requests must be few */
 	int connections;
-	int64_t arrivals, answered;    /* in A's paced windows */
+	struct lg_yield yields[2];     /* of A's windows: without a rate, and with one */
 	double rate;                   /* of paced windows: the spec's, unless it was lowered */
 	struct lg_cost_progress progress;
 	int64_t reset_at;
@@ -77,5 +81,14 @@ int lg_ruler_trim(struct lg_ruler *ruler, struct kt_err *err);
 /* Puts back what was in force, and deletes what was written. err may have an error already; what cannot be put back is
  * told all the same, as KT_EPEER. */
 void lg_ruler_close(struct lg_ruler *ruler, struct kt_err *err);
+
+/* The requests that A served for each arrival of the schedule. A workload's consumers make that differ from 1. The
+ * windows count arrivals, so that A and B get the same writes, and the figures are per request by this count. */
+static inline double lg_ruler_yield(const struct lg_ruler *ruler, bool is_paced)
+{
+	const struct lg_yield *yield = &ruler->yields[is_paced];
+
+	return yield->answered > 0 ? (double)yield->answered / (double)yield->arrivals : 1;
+}
 
 #endif

@@ -6,7 +6,7 @@
 /* The sums of one variant's windows at one rate. */
 struct point {
 	struct kh_hist latency;
-	double requests, seconds, cpu;
+	double requests, answered, seconds, cpu;
 	int64_t dropped;
 	int missed; /* windows that did not reach the rate */
 };
@@ -24,6 +24,7 @@ static int run_window(struct lg_ruler *ruler, int side, double rate, struct poin
 	seconds = (double)window.wall / 1e9;
 	seconds = seconds > window.seconds ? seconds : window.seconds;
 	point->requests += (double)window.requests;
+	point->answered += (double)window.answered;
 	point->seconds += seconds;
 	point->cpu += window.cpu;
 	point->dropped += ruler->dropped - dropped;
@@ -37,13 +38,13 @@ static bool is_saturated(const struct point *point)
 	return point->missed > LG_SWEEP_WINDOWS / 4 || point->dropped > 0;
 }
 
-static json_t *point_json(const struct lg_ruler *ruler, const struct point *point)
+static json_t *point_json(const struct lg_ruler *ruler, const struct point *point, double yield)
 {
 	json_t *json = json_pack("{s:f, s:b, s:I}", "throughput", point->requests / point->seconds, "saturated",
 				 is_saturated(point), "dropped", (json_int_t)point->dropped);
 
 	if (ruler->has_cpu)
-		json_object_set_new(json, "cpu", json_real(point->cpu / point->requests));
+		json_object_set_new(json, "cpu", json_real(point->cpu / point->requests / yield));
 	lg_hist_put_percentiles(json, &point->latency);
 	return json;
 }
@@ -63,7 +64,9 @@ static void run_rate(struct lg_ruler *ruler, double rate, json_t *sweep, struct 
 	}
 	for (int side = LG_A; side <= LG_B; side++) {
 		if (!err->code)
-			json_object_set_new(entry, names[side], point_json(ruler, &points[side]));
+			json_object_set_new(
+				entry, names[side],
+				point_json(ruler, &points[side], points[LG_A].answered / points[LG_A].requests));
 		if (is_saturated(&points[side]) && json_is_null(json_object_get(saturates, names[side])))
 			json_object_set_new(saturates, names[side], json_real(rate));
 		kh_fini(&points[side].latency);

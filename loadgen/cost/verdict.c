@@ -245,7 +245,7 @@ static void judge_memory(const struct lg_cost_spec *spec, struct lg_cost *cost)
 static void judge_timer(double margin, struct lg_cost *cost)
 {
 	if (cost->verdict == LG_COST_PASS && cost->rate > 0 &&
-	    cost->timer.ns.at * LG_SECOND / cost->rate > margin * cost->v[0].cpu.a)
+	    cost->timer.ns.at * LG_SECOND / (cost->rate * cost->yield) > margin * cost->v[0].cpu.a)
 		object(cost, NULL, LG_COST_INCONCLUSIVE,
 		       "CPU per request is within the margin, but B's timer work alone exceeds it at this "
 		       "rate: raise --rounds");

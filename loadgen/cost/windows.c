@@ -72,6 +72,7 @@ static int warm_up(struct experiment *experiment, struct kt_err *err)
 	experiment->cost->rate = ruler->rate;
 	experiment->cost->connections = ruler->connections;
 	experiment->slices = lg_round_slices(ruler);
+	memset(ruler->yields, 0, sizeof ruler->yields);
 	return lg_ruler_reset(ruler, err);
 }
 
@@ -267,6 +268,7 @@ static int run_saturated(struct experiment *experiment, struct kt_err *err)
 
 struct measure {
 	const struct lg_round *rounds;
+	double yield; /* of the windows that it uses */
 	double (*of)(const struct measure *measure, int role, const size_t *picks, size_t n);
 	double percentile;
 	enum lg_api api;
@@ -281,7 +283,7 @@ static double cpu_per_request(const struct measure *measure, int role, const siz
 		cpu += measure->rounds[picks[i]].paced[role].cpu;
 		requests += (double)measure->rounds[picks[i]].paced[role].requests;
 	}
-	return cpu / requests;
+	return cpu / requests / measure->yield;
 }
 
 static double wall_per_request(const struct measure *measure, int role, const size_t *picks, size_t n)
@@ -292,7 +294,7 @@ static double wall_per_request(const struct measure *measure, int role, const si
 		wall += measure->rounds[picks[i]].saturated[role].wall;
 		requests += measure->rounds[picks[i]].saturated[role].requests;
 	}
-	return (double)wall / (double)requests;
+	return (double)wall / (double)requests / measure->yield;
 }
 
 static double throughput(const struct measure *measure, int role, const size_t *picks, size_t n)
@@ -340,7 +342,7 @@ static void compare(const struct experiment *experiment, struct measure measure,
 static bool is_warming(const struct experiment *experiment)
 {
 	size_t n = experiment->n / 4, first[LG_ROUNDS_MAX] = {0}, last[LG_ROUNDS_MAX] = {0};
-	struct measure measure = {.rounds = experiment->rounds};
+	struct measure measure = {.rounds = experiment->rounds, .yield = 1};
 
 	for (size_t i = 0; i < n; i++) {
 		first[i] = i;
@@ -351,9 +353,14 @@ static bool is_warming(const struct experiment *experiment)
 
 static void compare_all(const struct experiment *experiment, struct lg_comparison *out, struct kt_err *err)
 {
-	compare(experiment, (struct measure){.of = cpu_per_request}, &out->cpu, &out->cpu_same, err);
-	compare(experiment, (struct measure){.of = wall_per_request}, &out->wall, &out->wall_same, err);
-	compare(experiment, (struct measure){.of = throughput}, &out->throughput, &out->throughput_same, err);
+	double unpaced_yield = lg_ruler_yield(experiment->ruler, false);
+
+	compare(experiment, (struct measure){.of = cpu_per_request, .yield = experiment->cost->yield}, &out->cpu,
+		&out->cpu_same, err);
+	compare(experiment, (struct measure){.of = wall_per_request, .yield = unpaced_yield}, &out->wall,
+		&out->wall_same, err);
+	compare(experiment, (struct measure){.of = throughput, .yield = unpaced_yield}, &out->throughput,
+		&out->throughput_same, err);
 	for (size_t i = 0; i < experiment->n; i++)
 		for (int role = 0; role < LG_ROLES; role++)
 			kh_cumulate(&experiment->rounds[i].latency[role]);
@@ -383,7 +390,7 @@ static void compare_api(const struct experiment *experiment, enum lg_api api, st
 
 		for (int role = 0; role < LG_ROLES; role++) {
 			requests += (double)round->by_api[role][api].total;
-			all += (double)round->paced[role].requests;
+			all += (double)round->paced[role].requests * experiment->cost->yield;
 			roles += round->by_api[role][api].total > 0;
 		}
 		for (int role = 0; role < LG_ROLES && roles == experiment->ruler->roles; role++)
@@ -434,7 +441,7 @@ static json_t *window_json(const struct experiment *experiment, int role, const 
 	json_t *json =
 		json_pack("{s:s, s:f, s:I}", "variant", role == LG_B ? "B" : "A", "at",
 			  (double)(window->began - experiment->began) / 1e9, "requests", (json_int_t)window->requests);
-	double requests = (double)window->requests;
+	double requests = (double)window->requests * lg_ruler_yield(experiment->ruler, window->rate > 0);
 
 	if (window->rate == 0) {
 		json_object_set_new(json, "throughput", json_real(requests * 1e9 / (double)window->wall));
@@ -450,7 +457,7 @@ static json_t *window_json(const struct experiment *experiment, int role, const 
 /* The latencies of all windows of a role. Also sets its achieved rate. */
 static json_t *latency_json(const struct experiment *experiment, int role, struct kt_err *err)
 {
-	double seconds = 0;
+	double seconds = 0, requests = 0;
 	struct kh_hist sum;
 	json_t *json;
 
@@ -459,8 +466,9 @@ static json_t *latency_json(const struct experiment *experiment, int role, struc
 	for (size_t i = 0; i < experiment->n; i++) {
 		kh_add(&sum, &experiment->rounds[i].latency[role], err);
 		seconds += (double)experiment->rounds[i].paced[role].wall / 1e9;
+		requests += (double)experiment->rounds[i].paced[role].requests;
 	}
-	experiment->cost->achieved[role] = fmin((double)sum.total / seconds, experiment->ruler->rate);
+	experiment->cost->achieved[role] = fmin(requests / seconds, experiment->ruler->rate);
 	json = lg_hist_json(&sum);
 	kh_fini(&sum);
 	return json;
@@ -505,17 +513,19 @@ int lg_compare_under_load(struct lg_ruler *ruler, struct lg_comparison *comparis
 	    lg_measure_memory(ruler, ruler->queued || ruler->sides[LG_B].threads > 0, cost, err) == 0 &&
 	    run_saturated(&experiment, err) == 0) {
 		json_decref(cost->details); /* of an earlier dose */
+		cost->yield = lg_ruler_yield(ruler, true);
 		cost->details = details_json(&experiment, err);
 		lg_check_achieved_rates(cost);
 		compare_all(&experiment, comparison, err);
 		compare_apis(&experiment, err);
-		cost->cluster = lg_cluster_load(ruler, &experiment.busiest, comparison->cpu.ns.at);
+		cost->cluster = lg_cluster_load(ruler, &experiment.busiest, comparison->cpu.ns.at * cost->yield);
 		for (int side = LG_A; side <= LG_B; side++)
 			cost->stalls[side] = ruler->sides[side].stalls;
 		if (is_warming(&experiment))
 			lg_cost_doubt(cost, "the broker was still warming up: raise --warm-up");
-		if (!ruler->target->b && (cost->rate < ruler->spec->rate ? experiment.trial_cpu : comparison->cpu.a) >
-						 BASELINE_DRIFT * ruler->baseline)
+		if (!ruler->target->b &&
+		    (cost->rate < ruler->spec->rate ? experiment.trial_cpu : comparison->cpu.a * cost->yield) >
+			    BASELINE_DRIFT * ruler->baseline)
 			lg_cost_doubt(
 				cost,
 				"the overhead may be understated: the baseline (A) used more CPU after the change "

@@ -144,6 +144,7 @@ static void doubts_and_quotas(void **state)
 {
 	(void)state;
 	cost.rate = 1000;
+	cost.yield = 1;
 	cost.timer.ns.at = 0.1;
 	expect(LG_COST_INCONCLUSIVE, "timer work alone");
 	cost.timer.ns.at = 0.05;

@@ -71,7 +71,7 @@ int lg_traffic_add_lanes(struct lg_traffic *traffic, struct kt_err *err)
 	const struct lg_workload *workload = traffic->workload;
 	double limit = workload->connections > 0 ? workload->connections : KW_WORKLOAD_CONNECTIONS, shareable = 0;
 	struct role roles[(KW_WORKLOAD_CLASSES + 1) * LANES_OF_A_CLIENT];
-	int n = list_roles(traffic, roles);
+	int n = list_roles(traffic, roles), sharing = 0;
 
 	traffic->lane_clients = kw_alloc(&traffic->arena, (size_t)workload->totals.clients * LANES_OF_A_CLIENT *
 								  sizeof(struct lg_client *));
@@ -81,13 +81,15 @@ int lg_traffic_add_lanes(struct lg_traffic *traffic, struct kt_err *err)
 		double own = (double)role->nclients * role->reach;
 
 		shareable += role->may_share ? own : 0;
+		sharing += role->may_share && own > 0;
 		limit -= role->may_share ? 0 : own;
 	}
-	/* A lane that is shared may need all brokers. */
+	/* A lane that is shared may need all brokers. Each role has one, and the rest goes by their size. */
 	for (const struct role *role = roles; role < roles + n; role++) {
-		double allowed = limit * role->nclients * role->reach / shareable / traffic->roles.nbrokers;
+		double more =
+			MAX(limit / traffic->roles.nbrokers - sharing, 0) * role->nclients * role->reach / shareable;
 
-		add_lanes(traffic, role, role->may_share && limit < shareable ? (int)MAX(allowed, 1) : role->nclients);
+		add_lanes(traffic, role, role->may_share && limit < shareable ? 1 + (int)more : role->nclients);
 	}
 	return 0;
 }

@@ -121,6 +121,10 @@ int lg_traffic_catch_up(struct lg_traffic *traffic, struct kt_err *err)
 
 int lg_traffic_measure(struct lg_traffic *traffic, struct lg_window *window, struct kt_err *err)
 {
+	/* Enough to saturate a broker, but not to keep it busy for long after the window's time. */
+	enum { UNPACED_IN_FLIGHT = 256 };
+
+	window->most_in_flight = window->rate > 0 ? 0 : UNPACED_IN_FLIGHT;
 	lg_traffic_enter(traffic, LG_RUNNING, window->rate);
 	return lg_sender_run(traffic->sender, &traffic->feed, window, err);
 }

@@ -39,29 +39,29 @@ holds "$result" '.phases[0] | .records.valueBytes / .workload.requests | 2000 <=
 
 rules '{"match": {"api": "Fetch", "clientId": "*-consumer-*", "nth": 3},
 	"action": {"error": "NOT_LEADER_OR_FOLLOWER"}}'
-jq '.topics[0].count = 4 | .reconnectEvery = 50 | .consumers[0].groups = 1' \
+jq '.topics[0].count = 4 | .reconnectEvery = 50 | .consumers[0] += {groups: 1, commitIntervalMs: 20}' \
 	fixtures/scenarios/workload-churn.json >"$dir/churn.json"
 expect 1 'an error that is not allowed' produce --workload "$dir/churn.json"
 says 'unexpected result .* NOT_LEADER_OR_FOLLOWER'
 leaves_nothing
 
 # The group's commits wait while it forms again, so they go on only if that succeeds.
-rules '{"match": {"api": "Heartbeat", "clientId": "*-consumer-*", "nth": 1},
+rules '{"match": {"api": "OffsetCommit", "nth": 1},
 	"action": {"error": "UNKNOWN_MEMBER_ID"}}' \
-	'{"match": {"api": "TxnOffsetCommit", "nth": 2}, "action": {"error": "NOT_COORDINATOR"}}' \
+	'{"match": {"api": "TxnOffsetCommit", "nth": 2}, "action": {"error": "INVALID_TXN_STATE"}}' \
 	'{"match": {"api": "OffsetCommit"}, "action": {"delay": 1}}' \
 	'{"match": {"api": "EndTxn"}, "action": {"delay": 1}}'
-"$build/loadgen" produce -b "$bootstrap" --workload "$dir/churn.json" --rate 2000 -d 3600 --allow-errors retriable \
-	--out "$dir/out" >"$dir/log" 2>&1 &
+"$build/loadgen" produce -b "$bootstrap" --workload "$dir/churn.json" --rate 500 -d 3600 \
+	--allow-errors retriable,INVALID_TXN_STATE --out "$dir/out" >"$dir/log" 2>&1 &
 load=$!
 pids+=("$load")
-await 'the group commits again' has_hits 2 30
+await 'the group commits again' has_hits 2 10
 await 'transactions go on' has_hits 1 30
 kill $load
 wait $load
 equal 'a signal ends the load' $? 4
 holds "$result" '.violations == 0 and (.phases[0] | .total.fates.aborted >= 4 and .total.read >= .total.fates.acked and
-	(["NOT_COORDINATOR", "UNKNOWN_MEMBER_ID"] - (.answers | map(.error))) == [])'
+	(["INVALID_TXN_STATE", "UNKNOWN_MEMBER_ID"] - (.answers | map(.error))) == [])'
 leaves_nothing
 echo '{"producers": [{"share": 1}], "transactions": {"clients": 30, "share": 3}, "other": {"DescribeConfigs": 1},
 	"consumers": [{"fetch": 0, "heartbeat": 1}]}' >"$dir/parts.json"
@@ -127,7 +127,7 @@ relayed() {
 	read -r -t "$wait_seconds" port <"$dir/port" || exit 1
 	bootstrap=127.0.0.1:$port produce --workload "$dir/plain.json" --rate 499:501 --in-flight 1
 }
-echo '{"topics": 2, "connections": 1, "producers": [{"share": 2}],
+echo '{"topics": 2, "producers": [{"share": 2, "clients": 2}],
 	"consumers": [{"groups": 2, "fetch": 1, "heartbeat": 0}]}' >"$dir/plain.json"
 start --port 0 --set group.initial.rebalance.delay.ms=0 || exit 1
 expect 0 'a relay without a fault' relayed none

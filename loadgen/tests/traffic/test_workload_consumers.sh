@@ -58,7 +58,7 @@ check 'waits, and lists only what has changed' control_holds 'requests?api=Fetch
 	all(.maxWaitMs == 200 and .minBytes == 2 and ([.topics[].partitions[]] | length) < 20)'
 check 'and closes its sessions' control_holds 'requests?api=Fetch' "$own"' |
 	map(select(.sessionEpoch == -1 and .sessionId != 0)) | length == 3'
-rules "{\"match\": {$fetches, \"nth\": 4}, \"action\": {\"error\": \"FETCH_SESSION_ID_NOT_FOUND\"}}"
+rules "{\"match\": {$fetches, \"nth\": 4}, \"action\": {\"set\": {\"errorCode\": 70}}}"
 expect 0 'an evicted session is no error' produce
 rules "{\"match\": {$fetches}, \"action\": {\"set\": {\"responses.partitions.records\": null}}}"
 expect 1 'responses without the records that they announce' produce --drain-timeout 2
@@ -78,8 +78,10 @@ done
 
 describe 'topics: [{cleanupPolicy: "compact", partitions: 3, weights: [8, 2, 0]}],
 	producers: [{rate: 1000, key: 30, headers: {trace: "on"}}], consumers: [{}]'
+curl -fsS -X DELETE "$control/v1/requests" >/dev/null
 expect 0 'a compacted topic with a hot partition' produce
-check 'gets its weights' control_holds 'requests?api=Produce' '.[-200:] | map(.request.body.topicData[].partitionData[].index) |
-	(map(select(. == 0)) | length) > 130 and all(. != 2)'
+check 'gets its weights' control_holds 'requests?api=Produce' \
+	'map(.request.body.topicData[].partitionData[].index) |
+	(map(select(. == 0)) | length) / length > 0.7 and all(. != 2)'
 
 finish

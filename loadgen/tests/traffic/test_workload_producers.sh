@@ -61,7 +61,7 @@ describe 'producers: [{rate: 200, clients: 2}], consumers: [{heartbeatIntervalMs
 rules '{"match": {"api": "Produce", "clientId": "*-producer-0"}, "action": {"hold": true}}' \
 	'{"match": {"api": "Produce"}, "action": {"delay": 1}}' '{"match": {"api": "Heartbeat"}, "action": {"delay": 1}}'
 expect 0 'a held client holds no other' during "hits 3 1; hits 2 20; hits 1 20
-	curl -fsS -X DELETE $control/v1/rules/3; curl -fsS -X POST $control/v1/release"
+	curl -fsS -X DELETE $control/v1/rules/3"
 holds "$result" '.phases[0].workload.connections >= 4'
 rules
 describe 'topics: [{partitions: 3}], connections: 12, producers: [{rate: 500, clients: 40}],
