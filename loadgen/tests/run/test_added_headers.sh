@@ -35,8 +35,7 @@ done
 for worker in 0 1; do
 	expect '0 4' "worker $worker" produce none.0.0.workers -e wire --worker $worker/2 --seed 1
 done
-jq '.finalRead.addedHeaders |= {via, other: 1}' "$dir/out/worker-1/result.json" >"$dir/edited"
-mv "$dir/edited" "$dir/out/worker-1/result.json"
+sed -i 's/"traceparent": 10/"other": 1/' "$dir/out/worker-1/result.json"
 expect '0 4' 'merge' "$build/loadgen" merge "$dir"/out/worker-[01] --out "$dir/out"
 holds "$result" '.finalRead.addedHeaders == {via: 20, traceparent: 10, other: 1}'
 
