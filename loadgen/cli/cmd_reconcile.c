@@ -69,7 +69,7 @@ static int report(const char *a, const char *b, struct kt_err *err)
 	return status;
 }
 
-int lg_cmd_report(int argc, char **argv)
+int lg_cmd_reconcile(int argc, char **argv)
 {
 	struct kt_err err = {0};
 	int status;
