@@ -13,6 +13,7 @@ int main(int argc, char **argv)
 		{"cost", "measure the overhead of a request observer, a record validator or a broker setting",
 		 lg_cmd_cost},
 		{"merge", "combine the results of several loadgen processes (--worker)", lg_cmd_merge},
+		{"report", "put the results of several loads side by side", lg_cmd_report},
 		{"reconcile", "compare the record counts in two clusters' AuditObserver files", lg_cmd_reconcile},
 		{0},
 	};

@@ -1,6 +1,5 @@
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "lib/text/file.h"
 #include "lib/text/opt.h"
@@ -12,8 +11,10 @@
 #include "loadgen/run/headline.h"
 #include "loadgen/run/members.h"
 #include "loadgen/run/merge.h"
+#include "loadgen/run/phase_tables.h"
 #include "loadgen/run/print.h"
 #include "loadgen/run/report.h"
+#include "loadgen/run/table.h"
 #include "loadgen/run/workload_print.h"
 
 static const char *out;
@@ -47,30 +48,17 @@ static const struct kt_cli cli = {
 		  "a worker's run is inconclusive, or the workers did not run at the same time"},
 };
 
-static int name_result(struct kt_json *result, const char *given, struct kt_err *err)
-{
-	struct stat status;
-	bool directory = stat(given, &status) == 0 && S_ISDIR(status.st_mode);
-
-	if (snprintf(result->name, sizeof result->name, "%s%s", given, directory ? "/result.json" : "") >=
-	    (int)sizeof result->name)
-		return kt_fail(err, KT_EUSAGE, "cannot read a worker's result, because its path is too long: %s",
-			       given);
-	return 0;
-}
-
 /* A result from the standard input has no histogram logs beside it. */
 static int load_results(struct lg_results *results, char **given, size_t n, bool *has_logs, struct kt_err *err)
 {
 	for (size_t i = 0; i < n && !err->code; i++) {
 		struct kt_json *result;
-		char path[sizeof result->name];
 
 		if (strcmp(given[i], "-") == 0) {
 			*has_logs = false;
 			lg_merge_read_log(results, stdin, err);
-		} else if ((result = lg_results_add(results, err)) && name_result(result, given[i], err) == 0) {
-			lg_merge_load(result, memcpy(path, result->name, sizeof path), err);
+		} else if ((result = lg_results_load(results, given[i], err))) {
+			lg_merge_condense(result->root, err);
 		}
 	}
 	return err->code;
@@ -96,27 +84,38 @@ static void add_row(struct kt_table *table, const json_t *phase)
 		kt_table_add(table, "%.3f", lg_number(response, percentiles[i]) / 1e6);
 }
 
-static void print_merged(const json_t *merged)
+static void print_phase(const json_t *phase, FILE *to)
+{
+	json_t *errors = json_array();
+
+	if (json_object_get(phase, "workload"))
+		lg_workload_print_heading(phase, NULL, to);
+	else if (json_object_get(phase, "group") || json_object_get(phase, "copy") ||
+		 json_array_size(json_object_get(phase, "answers")) > 0)
+		lg_printf(to, "\nphase %s\n", lg_string(phase, "name"));
+	lg_workload_print(phase, to);
+	lg_groups_print(phase, to);
+	lg_error_table(errors, phase);
+	lg_tables_print(errors, "  ", to);
+	json_decref(errors);
+}
+
+static void print_merged(const void *merged, FILE *to)
 {
 	struct kt_table table;
 	json_t *phase;
 	size_t i;
 
-	printf("workers: %lld\n\n", lg_integer(merged, "workers"));
+	fprintf(to, "workers: %lld\n\n", lg_integer(merged, "workers"));
 	kt_table_init(&table, "phase", "acked", "records/s", "read", "lost", "duplicated", "corrupt", "p50 ms", "p99",
 		      "p99.9", "max", NULL);
 	json_array_foreach (json_object_get(merged, "phases"), i, phase)
 		add_row(&table, phase);
-	kt_table_print(&table, stdout, 0);
+	kt_table_print(&table, to, 0);
 	kt_table_fini(&table);
-	json_array_foreach (json_object_get(merged, "phases"), i, phase) {
-		if (json_object_get(phase, "group") || json_object_get(phase, "copy") ||
-		    json_object_get(phase, "workload"))
-			lg_printf(stdout, "\nphase %s\n", lg_string(phase, "name"));
-		lg_workload_print(phase, stdout);
-		lg_groups_print(phase, stdout);
-	}
-	lg_report_verdict(merged, stdout);
+	json_array_foreach (json_object_get(merged, "phases"), i, phase)
+		print_phase(phase, to);
+	lg_report_verdict(merged, to);
 }
 
 static int merge(struct kt_json *results, size_t n, bool has_logs, struct kt_err *err)
@@ -128,8 +127,9 @@ static int merge(struct kt_json *results, size_t n, bool has_logs, struct kt_err
 	    lg_merge_timelines(merged, results, n, has_logs, out, err) == 0) {
 		lg_around_steps(merged);
 		lg_headline_put(merged);
-		print_merged(merged);
-		if (out && (lg_result_write(merged, out, err) || lg_html_write(merged, out, err)))
+		print_merged(merged, stdout);
+		if (out &&
+		    (lg_result_write(merged, out, err) || lg_html_write_load(merged, print_merged, merged, out, err)))
 			err->code = KT_ESYS;
 		else
 			kt_outdir_commit(merged);

@@ -9,6 +9,7 @@ int lg_cmd_fetch(int argc, char **argv);
 int lg_cmd_run(int argc, char **argv);
 int lg_cmd_cost(int argc, char **argv);
 int lg_cmd_merge(int argc, char **argv);
+int lg_cmd_report(int argc, char **argv);
 int lg_cmd_reconcile(int argc, char **argv);
 
 struct lg_output {

@@ -32,6 +32,11 @@ static bool is_whole(const struct lg_run *run)
 	return has_tested && !lg_stopped() && (run->verified || !run->plan->verify);
 }
 
+static void print_report(const void *run, FILE *out)
+{
+	lg_report(run, out);
+}
+
 static int write_result(const char *program, const struct lg_run *run, const char *out, bool json)
 {
 	struct kt_err err = {0};
@@ -42,7 +47,8 @@ static int write_result(const char *program, const struct lg_run *run, const cha
 	result = lg_result_json(run);
 	if (!is_whole(run))
 		json_object_set_new(result, KT_FRAGMENT, json_true());
-	if (out && lg_result_write(result, out, &err) == 0 && lg_html_write(result, out, &err) == 0)
+	if (out && lg_result_write(result, out, &err) == 0 &&
+	    lg_html_write_load(result, print_report, run, out, &err) == 0)
 		kt_outdir_commit(result);
 	if (json)
 		print_json(result, &err);

@@ -79,13 +79,3 @@ const struct kh_hist *lg_meter_take(struct lg_meter *meter, enum lg_latency late
 	pthread_mutex_unlock(&meter->lock);
 	return &meter->spare;
 }
-
-int64_t lg_meter_percentile(struct lg_meter *meter, enum lg_latency latency, double percentile)
-{
-	int64_t value;
-
-	pthread_mutex_lock(&meter->lock);
-	value = kh_percentile(&meter->total[latency], percentile);
-	pthread_mutex_unlock(&meter->lock);
-	return value;
-}

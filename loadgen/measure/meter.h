@@ -45,7 +45,5 @@ void lg_meter_acked(struct lg_meter *meter, int64_t intended, int64_t sent, int6
 
 /* Ends the running interval and returns its histogram, which is valid until the next call. For one thread only. */
 const struct kh_hist *lg_meter_take(struct lg_meter *meter, enum lg_latency latency);
-/* Of the whole phase so far, in ns. */
-int64_t lg_meter_percentile(struct lg_meter *meter, enum lg_latency latency, double percentile);
 
 #endif

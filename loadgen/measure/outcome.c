@@ -55,3 +55,14 @@ bool lg_outcomes_rejected(struct lg_outcomes *outcomes, const struct lg_illegal 
 	pthread_mutex_unlock(&outcomes->lock);
 	return found;
 }
+
+int64_t lg_outcomes_count(struct lg_outcomes *outcomes)
+{
+	int64_t count = 0;
+
+	pthread_mutex_lock(&outcomes->lock);
+	for (int i = 0; i < outcomes->n; i++)
+		count += outcomes->v[i].count;
+	pthread_mutex_unlock(&outcomes->lock);
+	return count;
+}

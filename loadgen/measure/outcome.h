@@ -34,5 +34,7 @@ void lg_outcomes_add(struct lg_outcomes *outcomes, const struct lg_illegal *ille
 		     const char *text);
 /* Has an operation of this kind been rejected with the code that is due? From any thread. */
 bool lg_outcomes_rejected(struct lg_outcomes *outcomes, const struct lg_illegal *illegal);
+/* The operations of all rows. From any thread. */
+int64_t lg_outcomes_count(struct lg_outcomes *outcomes);
 
 #endif

@@ -139,6 +139,43 @@ static void report_codec(const json_t *result, const json_t *phase, FILE *out)
 				    "compression.type");
 }
 
+static void report_missed_classes(const json_t *phase, FILE *out)
+{
+	const json_t *missed = json_object_get(json_object_get(phase, "workload"), "missed"), *name;
+	size_t i;
+
+	json_array_foreach (missed, i, name)
+		lg_printf(out, "%s%s", i == 0 ? "; " : ", ", json_is_string(name) ? json_string_value(name) : "");
+	if (json_array_size(missed) > 0)
+		lg_printf(out, " of phase %s missed the requested rate", lg_string(phase, "name"));
+}
+
+static void report_unavailable_consumers(const json_t *phase, FILE *out)
+{
+	const json_t *consumers, *worst = NULL;
+	size_t i, affected = 0;
+
+	json_array_foreach (json_object_get(json_object_get(phase, "workload"), "consumers"), i, consumers) {
+		affected += lg_number(consumers, "unavailableSeconds") > 0;
+		if (lg_number(consumers, "unavailableSeconds") > lg_number(worst, "unavailableSeconds"))
+			worst = consumers;
+	}
+	if (worst)
+		lg_printf(out, "; reads of %s in phase %s were unavailable for %.1f s", lg_string(worst, "name"),
+			  lg_string(phase, "name"), lg_number(worst, "unavailableSeconds"));
+	if (affected > 1)
+		fprintf(out, " (the longest of %zu classes)", affected);
+}
+
+static void report_lost_with_leader(const json_t *phase, FILE *out)
+{
+	json_int_t lost = lg_integer(json_object_get(phase, "workload"), "lostWithLeader");
+
+	if (lost > 0)
+		lg_printf(out, "; leader changes lost %lld of the records that phase %s wrote with acks=1", lost,
+			  lg_string(phase, "name"));
+}
+
 static void report_added_headers(const json_t *result, FILE *out)
 {
 	const char *name;
@@ -184,8 +221,11 @@ void lg_headline_put(json_t *result)
 		lg_printf(out, "inconclusive: %s", lg_string(result, "doubt"));
 	else
 		report_ok(result, out);
-	/* These distort the figures, whatever the verdict. */
+	/* These qualify the figures, whatever the verdict. */
 	json_array_foreach (json_object_get(result, "phases"), i, phase) {
+		report_missed_classes(phase, out);
+		report_unavailable_consumers(phase, out);
+		report_lost_with_leader(phase, out);
 		report_backlog(phase, out);
 		report_quota(phase, out);
 		report_codec(result, phase, out);

@@ -5,6 +5,7 @@
 
 #include "lib/text/embed.h"
 #include "lib/text/file.h"
+#include "loadgen/run/phase_tables.h"
 #include "loadgen/run/report.h"
 
 KT_EMBED(lg_page_css, "loadgen/run/page.css");
@@ -44,4 +45,51 @@ int lg_html_write(const json_t *result, const char *directory, struct kt_err *er
 	if (fclose(out) || failed)
 		return kt_fail(err, kt_write_failure(), "cannot write %s: %s", path, strerror(errno));
 	return 0;
+}
+
+/* A broker's error message need not be UTF-8, which JSON must be. */
+static json_t *printed_text(void (*print)(const void *arg, FILE *out), const void *arg)
+{
+	char *text = NULL;
+	size_t size;
+	FILE *out = open_memstream(&text, &size);
+	json_t *string;
+
+	if (!out)
+		return NULL;
+	print(arg, out);
+	fclose(out);
+	string = json_string(text);
+	if (!string && text) {
+		for (char *c = text; *c; c++)
+			if (*c & 0x80)
+				*c = '?';
+		string = json_string(text);
+	}
+	free(text);
+	return string;
+}
+
+int lg_html_write_load(const json_t *result, void (*print)(const void *arg, FILE *out), const void *arg,
+		       const char *directory, struct kt_err *err)
+{
+	json_t *page = json_copy((json_t *)result), *by_phase = json_array();
+	const json_t *phase;
+	size_t i;
+	int rc;
+
+	json_array_foreach (json_object_get(result, "phases"), i, phase) {
+		json_t *tables = json_array();
+
+		lg_workload_tables(tables, phase);
+		lg_error_table(tables, phase);
+		json_array_append_new(by_phase, tables);
+	}
+	if (json_object_set_new(page, "phaseTables", by_phase) ||
+	    json_object_set_new(page, "terminal", printed_text(print, arg)))
+		rc = kt_fail(err, KT_ENOMEM, "cannot write report.html: out of memory");
+	else
+		rc = lg_html_write(page, directory, err);
+	json_decref(page);
+	return rc;
 }

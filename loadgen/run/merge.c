@@ -36,12 +36,27 @@ static const char *differing(const json_t *a, const json_t *b, const char *const
 	return *members;
 }
 
+/* Workers divide a workload, so only its file must be the same. In a result of an earlier release, which has no "file",
+ * each worker has sent the whole workload, at an equal share of the rate. */
+static const char *differing_load(const json_t *phase, const json_t *other)
+{
+	static const char *const of_divided[] = {"name", "file", NULL};
+	static const char *const of_whole[] = {"name", "file", "clients", "partitions", "groups", NULL};
+	static const char *const of_rate[] = {"askedFrom", "askedTo", NULL};
+	const json_t *workload = json_object_get(phase, "workload");
+	bool is_divided = json_object_get(workload, "file");
+
+	if (differing(workload, json_object_get(other, "workload"), is_divided ? of_divided : of_whole))
+		return "workload";
+	if (is_divided)
+		return NULL;
+	return differing(json_object_get(phase, "perSecond"), json_object_get(other, "perSecond"), of_rate);
+}
+
 static const char *differing_setting(const json_t *a, const json_t *b)
 {
 	static const char *const of_run[] = {"program", "name", "seed", "startAtMs", NULL};
 	static const char *const of_phase[] = {"name", "topic", "engine", "acks", "codec", NULL};
-	static const char *const of_workload[] = {"name", "clients", "partitions", "groups", NULL};
-	static const char *const of_rate[] = {"askedFrom", "askedTo", NULL};
 	const json_t *phases = json_object_get(a, "phases"), *others = json_object_get(b, "phases");
 	const char *member = differing(a, b, of_run);
 
@@ -55,12 +70,8 @@ static const char *differing_setting(const json_t *a, const json_t *b)
 		const json_t *phase = json_array_get(phases, i), *other = json_array_get(others, i);
 
 		member = differing(phase, other, of_phase);
-		if (!member &&
-		    differing(json_object_get(phase, "workload"), json_object_get(other, "workload"), of_workload))
-			member = "workload";
 		if (!member)
-			member = differing(json_object_get(phase, "perSecond"), json_object_get(other, "perSecond"),
-					   of_rate);
+			member = differing_load(phase, other);
 	}
 	return member;
 }
@@ -112,6 +123,7 @@ enum rule {
 	ANY,
 	PAIRWISE,  /* the elements of arrays */
 	RESPONSES, /* the rows of a table, by their error */
+	UNION,	   /* of arrays */
 	BY_KEY,	   /* an object whose members need not be the same for all workers */
 };
 
@@ -143,6 +155,15 @@ static const struct {
 	{"perSecond", "recordsPerRequest", DROPPED},
 	{"ramp", "latencyLimitMs", FIRST},
 	{"workload", "replicationFactor", FIRST},
+	{"workload", "file", FIRST},
+	{"workload", "apis", BY_KEY},
+	{"workload", "failed", BY_KEY},
+	{"workload", "brokers", BY_KEY},
+	{"workload", "producers", PAIRWISE},
+	{"workload", "consumers", PAIRWISE},
+	{"workload", "missed", UNION},
+	{"producers", "rateMissed", ANY},
+	{"consumers", "unavailableSeconds", GREATEST},
 	{"answers", "code", FIRST},
 	{"group", "id", DROPPED},
 	{"group", "errors", DROPPED},
@@ -203,10 +224,10 @@ static void add_by_type(json_t *sum, const json_t *part, const char *name, struc
 		json_array_extend(to, from);
 	else if (!from && !json_is_string(to))
 		json_object_del(sum, name);
-	else if (json_is_integer(to))
+	else if (json_is_integer(to) && !json_is_real(from))
 		json_integer_set(to, total);
-	else if (json_is_real(to))
-		json_real_set(to, json_real_value(to) + json_number_value(from));
+	else if (json_is_number(to))
+		json_object_set_new(sum, name, json_real(json_number_value(to) + json_number_value(from)));
 	else if (json_is_true(to))
 		json_object_set(sum, name, json_boolean(json_is_true(from)));
 	else if (json_is_object(to))
@@ -224,6 +245,17 @@ static void add_by_key(json_t *sum, json_t *part, struct kt_err *err)
 		else
 			json_object_set_new(sum, key, json_deep_copy(value));
 	}
+}
+
+static void add_to_set(json_t *set, json_t *added)
+{
+	const json_t *element;
+	size_t i;
+
+	json_array_foreach (set, i, element)
+		if (json_equal(element, added))
+			return;
+	json_array_append(set, added);
 }
 
 static void add_member(json_t *sum, const json_t *part, const char *name, enum rule rule, struct kt_err *err)
@@ -253,6 +285,10 @@ static void add_member(json_t *sum, const json_t *part, const char *name, enum r
 	case RESPONSES:
 		json_array_foreach (from, i, element)
 			add_response(to, element, err);
+		break;
+	case UNION:
+		json_array_foreach (from, i, element)
+			add_to_set(to, element);
 		break;
 	case BY_KEY:
 		add_by_key(to, from, err);

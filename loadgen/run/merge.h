@@ -6,15 +6,13 @@
 
 #include "lib/text/json.h"
 
-/* Reads a worker's result, of any size, and condenses it. kt_json_fini() may be called whatever the outcome. */
-int lg_merge_load(struct kt_json *result, const char *path, struct kt_err *err);
 struct lg_results {
 	struct kt_json *v;
 	size_t n, capacity;
 };
 
-/* Appends an empty result; NULL without memory. */
-struct kt_json *lg_results_add(struct lg_results *results, struct kt_err *err);
+/* Appends the result in a file of any size, or in a directory's result.json, and returns it. NULL after a failure. */
+struct kt_json *lg_results_load(struct lg_results *results, const char *given, struct kt_err *err);
 void lg_results_fini(struct lg_results *results);
 /* Appends and condenses the results that --json has printed into a log. A line may have a prefix, and all other lines
  * are skipped. Fails if there is none. */

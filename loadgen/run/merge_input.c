@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "lib/text/array.h"
 #include "loadgen/run/members.h"
@@ -26,7 +27,8 @@ static json_t *column_of(const json_t *timeline, const char *name)
 
 static json_t *condense_timeline(const json_t *timeline)
 {
-	static const char *const names[] = {"seconds", "acked", "rejected", "errors", "p50", "p99", "p99.9", "max"};
+	static const char *const names[] = {"seconds", "acked", "rejected", "errors", "responses", "failures",
+					    "lag",     "p50",	"p99",	    "p99.9",  "max"};
 	json_t *columns = json_pack("{s:f}", "at", lg_number(json_array_get(timeline, 0), "at"));
 
 	for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
@@ -67,23 +69,29 @@ static int load_large(struct kt_json *result, const char *path, struct kt_err *e
 		       why.column);
 }
 
-int lg_merge_load(struct kt_json *result, const char *path, struct kt_err *err)
-{
-	int rc = kt_json_load(result, path, err);
-
-	if (rc == KT_ELIMIT) {
-		kt_err_init(err);
-		rc = load_large(result, path, err);
-	}
-	return rc ? rc : lg_merge_condense(result->root, err);
-}
-
-struct kt_json *lg_results_add(struct lg_results *results, struct kt_err *err)
+/* Appends an empty result; NULL without memory. */
+static struct kt_json *add_result(struct lg_results *results, struct kt_err *err)
 {
 	if (KT_RESERVE(results->v, results->capacity, results->n + 1))
 		return memset(&results->v[results->n++], 0, sizeof *results->v);
 	kt_fail(err, KT_ENOMEM, "out of memory");
 	return NULL;
+}
+
+struct kt_json *lg_results_load(struct lg_results *results, const char *given, struct kt_err *err)
+{
+	struct kt_json *result = add_result(results, err);
+	char path[sizeof result->name];
+	struct stat status;
+	bool is_directory = stat(given, &status) == 0 && S_ISDIR(status.st_mode);
+
+	if (snprintf(path, sizeof path, "%s%s", given, is_directory ? "/result.json" : "") >= (int)sizeof path) {
+		kt_fail(err, KT_EUSAGE, "cannot read a result, because its path is too long: %s", given);
+	} else if (result && kt_json_load(result, path, err) == KT_ELIMIT) {
+		kt_err_init(err);
+		load_large(result, path, err);
+	}
+	return err->code ? NULL : result;
 }
 
 void lg_results_fini(struct lg_results *results)
@@ -96,7 +104,7 @@ void lg_results_fini(struct lg_results *results)
 /* A log collector may also append to the line, as a terminal does a carriage return. */
 static int read_line(struct lg_results *results, const char *text, size_t n, size_t number, struct kt_err *err)
 {
-	struct kt_json *result = lg_results_add(results, err);
+	struct kt_json *result = add_result(results, err);
 	json_error_t why;
 
 	if (!result)

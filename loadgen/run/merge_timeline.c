@@ -56,22 +56,27 @@ static const json_t *value_at(const struct source *source, const char *column, s
 				     : json_array_get(json_object_get(source->timeline, column), second - source->late);
 }
 
-/* The counts of one second over all workers. */
+/* The counts of one second over all workers. One that no worker has is left out. */
 static json_t *sum_counts(const struct merger *merger, size_t second)
 {
+	static const char *const names[] = {"acked", "rejected", "errors", "responses", "failures", "lag"};
 	double seconds = second + 1 < merger->seconds ? 1 : 0;
-	uint64_t acked = 0, rejected = 0, errors = 0;
+	json_t *entry;
 
-	for (size_t i = 0; i < merger->n; i++) {
-		const struct source *source = &merger->sources[i];
+	for (size_t i = 0; i < merger->n; i++)
+		seconds = fmax(seconds, json_number_value(value_at(&merger->sources[i], "seconds", second)));
+	entry = json_pack("{s:f, s:f, s:i, s:i, s:i}", "at", fmax(merger->start, 0) + (double)second, "seconds",
+			  seconds, "acked", 0, "rejected", 0, "errors", 0);
+	for (size_t k = 0; k < sizeof names / sizeof *names; k++) {
+		for (size_t i = 0; i < merger->n; i++) {
+			const json_t *value = value_at(&merger->sources[i], names[k], second);
+			uint64_t sum = (uint64_t)lg_integer(entry, names[k]) + (uint64_t)json_integer_value(value);
 
-		seconds = fmax(seconds, json_number_value(value_at(source, "seconds", second)));
-		acked += (uint64_t)json_integer_value(value_at(source, "acked", second));
-		rejected += (uint64_t)json_integer_value(value_at(source, "rejected", second));
-		errors += (uint64_t)json_integer_value(value_at(source, "errors", second));
+			if (json_is_integer(value))
+				json_object_set_new(entry, names[k], json_integer((json_int_t)sum));
+		}
 	}
-	return json_pack("{s:f, s:f, s:I, s:I, s:I}", "at", fmax(merger->start, 0) + (double)second, "seconds", seconds,
-			 "acked", (json_int_t)acked, "rejected", (json_int_t)rejected, "errors", (json_int_t)errors);
+	return entry;
 }
 
 static void align(struct merger *merger)

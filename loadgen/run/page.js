@@ -1,7 +1,7 @@
-// Renders the embedded result of `loadgen run`, `merge` or `cost`. Strings from the result only become text nodes.
+// Renders the embedded result of `loadgen run`, `merge`, `report` or `cost`. Its strings only become text nodes.
 'use strict';
 
-const COLORS = ['#0072b2', '#d55e00', '#009e73', '#cc79a7', '#e69f00', '#56b4e9'];
+const COLORS = ['#0072b2', '#d55e00', '#009e73', '#cc79a7', '#e69f00', '#56b4e9', '#8e44ad', '#8c6d31', '#7f9c00', '#777'];
 const GREY = '#888', WIDTH = 960, RIGHT = WIDTH - 30, TOP = 22;
 
 function fill(node, attributes, children) {
@@ -32,6 +32,16 @@ function table(heads, rows) {
 	return html('div', {class: 'scroll'}, html('table', {}, row('th', heads), ...rows.map(cells => row('td', cells))));
 }
 
+// A table that the terminal shows too; see table.h.
+function renderFigures({title, rows}, prefix = '') {
+	if (rows.length < 2)
+		return;
+	const isText = rows[0].map((_, column) => rows.slice(1).some(cells => /^[A-Za-z_]/.test(cells[column])));
+	const row = (cells, i) => html('tr', {},
+		...cells.map((cell, column) => html(i ? 'td' : 'th', isText[column] ? {class: 'text'} : {}, cell)));
+	section(prefix + title, html('div', {class: 'scroll'}, html('table', {class: 'figures'}, ...rows.map(row))));
+}
+
 function legend(series) {
 	return html('div', {class: 'legend'}, ...series.map(s => html('span', {style: `color:${s.color}`}, '━ ' + s.name)));
 }
@@ -48,7 +58,7 @@ function steppedScale(low, high, step, from, to) {
 }
 
 function linearScale(values, from, to) {
-	const [low, high] = bounds([0].concat(values)), rough = (high - low || 1) / 8;
+	const [low, high] = bounds([0].concat(values)), rough = (high - low || 8) / 8;
 	const step = [1, 2, 5, 10].map(m => m * 10 ** Math.floor(Math.log10(rough))).find(s => s >= rough);
 	return steppedScale(low, high, step, from, to);
 }
@@ -84,12 +94,13 @@ function drawBands(plot, bands, x, bottom) {
 	}
 }
 
-function chart(series, {xFormat, yFormat, xScale = linearScale, yScale = linearScale, bands = []}) {
+// The x axis includes xValues, so charts with the same xValues can be read against each other.
+function chart(series, {xFormat, yFormat, xScale = linearScale, yScale = linearScale, bands = [], xValues = []}) {
 	const left = 80, bottom = 235, points = series.flatMap(s => s.points);
 	const values = points.map(p => p[1]).filter(value => value !== null);
 	if (values.length === 0)
 		return note('Nothing was measured.');
-	const x = xScale(points.map(p => p[0]).concat(bands.map(b => b.at + b.seconds)), left, RIGHT);
+	const x = xScale(points.map(p => p[0]).concat(bands.map(b => b.at + b.seconds), xValues), left, RIGHT);
 	const y = yScale(values, bottom, TOP);
 	const plot = svg('svg', {viewBox: `0 0 ${WIDTH} ${bottom + 25}`, role: 'img'});
 	for (const tick of y.ticks)
@@ -106,9 +117,13 @@ function chart(series, {xFormat, yFormat, xScale = linearScale, yScale = linearS
 }
 
 function spectrum(histograms) {
-	const series = histograms.filter(([, h]) => h.count).map(([name, h]) => ({name, points: h.spectrum.map((ns, i) => [10 ** (i / 10), ns])}));
-	return chart(series, {xScale: logScale, yScale: logScale, yFormat: duration,
-		xFormat: oneIn => 'p' + Number((100 - 100 / oneIn).toFixed(8))});
+	const measured = histograms.filter(([, h]) => h?.count && h.spectrum);
+	const largest = [...measured].sort(([, a], [, b]) => b.count - a.count).slice(0, COLORS.length);
+	const series = measured.filter(entry => largest.includes(entry))
+		.map(([name, h]) => ({name, points: h.spectrum.map((ns, i) => [10 ** (i / 10), ns])}));
+	return html('div', {}, note(series.length < measured.length ? `The ${series.length} of ${measured.length} with the most samples.` : ''),
+		chart(series, {xScale: logScale, yScale: logScale, yFormat: duration,
+			xFormat: oneIn => 'p' + Number((100 - 100 / oneIn).toFixed(8))}));
 }
 
 // One measure with its own axis: the intervals of B against A, and of A against A.
@@ -176,20 +191,66 @@ function describeStep({step, fault}) {
 	return `${step} (node ${fault.node}; ${recovery})`;
 }
 
-function renderTimeline({phases, steps}) {
-	// The last fraction of a second of a phase is too short for a rate.
-	const seconds = phases.flatMap(p => p.timeline);
-	const whole = phases.flatMap(p => p.timeline.filter((s, i) => i === 0 || s.seconds > 0.5));
-	const over = (entries, name, value) => ({name, points: entries.map(s => [s.at + s.seconds / 2, value(s)])});
+const ERROR_UNIT = 'Errors are counted per request or batch, so one response can have several.';
+
+// The last fraction of a second of a phase is too short for a rate.
+const wholeSeconds = phases => phases.flatMap(p => p.timeline.filter((s, i) => i === 0 || s.seconds > 0.5));
+const allSeconds = phases => phases.flatMap(p => p.timeline);
+const overTime = (entries, name, value) => ({name, points: entries.map(s => [s.at + s.seconds / 2, value(s) ?? null])});
+const perSecond = member => s => member in s ? s[member] / s.seconds : null;
+const timeAxis = phases => ({xFormat: s => count(s) + ' s', xValues: allSeconds(phases).map(s => s.at + s.seconds / 2)});
+const hasMember = (phases, member) => allSeconds(phases).some(s => member in s);
+
+// The response times of a workload are not only those of its writes.
+function measuredRequests(phases) {
+	const workloads = phases.filter(p => p.workload).length;
+	return workloads === 0 ? 'writes' : workloads === phases.length ? 'all APIs together' : "writes, or of all a workload's APIs";
+}
+
+function renderTimeline({phases, steps, timelineOfWorstWorker}) {
+	const seconds = allSeconds(phases), whole = wholeSeconds(phases);
 	const bands = steps.map((s, i) => ({...s, color: GREY, label: String(i + 1), title: describeStep(s)}))
 		.filter(s => s.load).concat(phases.flatMap(p => p.outages).map(o => ({...o, color: '#d52b00', title: 'unavailable'})));
-	const axes = {bands, xFormat: s => count(s) + ' s'};
-	section('Throughput, records per second', note(bands.length ? 'Grey: scenario steps. Red: writes unavailable.' : ''),
-		chart([over(whole, 'acknowledged', s => s.acked / s.seconds), over(whole, 'errors', s => s.errors / s.seconds),
-			over(whole, 'rejected', s => (s.rejected ?? 0) / s.seconds)],
-			{...axes, yFormat: count}));
-	section('Response time', chart(['p50', 'p99', 'p99.9', 'max'].map(name => over(seconds, name, s => s[name])),
-		{...axes, yScale: logScale, yFormat: duration}));
+	const axes = {...timeAxis(phases), bands, yFormat: count};
+	section('Records per second', note(bands.length ? 'Grey: scenario steps. Red: writes unavailable.' : ''),
+		chart([overTime(whole, 'acknowledged', perSecond('acked')), overTime(whole, 'failed', perSecond('errors')),
+			overTime(whole, 'rejected', perSecond('rejected'))], axes));
+	if (hasMember(phases, 'responses'))
+		section('Responses and errors of all APIs, per second', note(ERROR_UNIT),
+			chart([overTime(whole, 'responses', perSecond('responses')), overTime(whole, 'errors', perSecond('failures'))], axes));
+	section(`Response time of ${measuredRequests(phases)}`,
+		note(timelineOfWorstWorker ? "Each point is the worst worker's." : ''),
+		chart(['p50', 'p99', 'p99.9', 'max'].map(name => overTime(seconds, name, s => s[name])),
+			{...axes, yScale: logScale, yFormat: duration}));
+	if (hasMember(phases, 'lag'))
+		section('Consumer lag, records', chart([overTime(seconds, 'all groups', s => s.lag)], axes));
+}
+
+function renderSpectra(phases) {
+	const plain = phases.filter(p => !p.workload);
+	if (plain.length)
+		section('Latency of writes by percentile', spectrum(plain.flatMap(p =>
+			[[p.name + ': response time', p.latencyNs.response], [p.name + ': service time', p.latencyNs.service]])));
+	for (const {name, workload} of phases.filter(p => p.workload)) {
+		const prefix = phases.length > 1 ? name + ': ' : '';
+		section(prefix + 'Response time of each API by percentile', spectrum(Object.entries(workload.apis)));
+		if (workload.consumers?.length)
+			section(prefix + 'End-to-end latency by percentile', spectrum(workload.consumers.map(c => [c.name, c.endToEnd])));
+	}
+}
+
+function describeWorkload({name, workload, perSecond: {askedFrom, askedTo, responses}}) {
+	const rate = value => count(Math.round(value * 10) / 10);
+	const asked = askedFrom + askedTo === 0 ? 'at full speed' :
+		`at a requested ${rate(askedFrom)}${askedTo === askedFrom ? '' : ' to ' + rate(askedTo)} requests/s`;
+	return `Phase ${name}: workload ${workload.name} ${asked}; ${rate(responses)} requests/s got a response. ` +
+		['clients', 'topics', 'partitions', 'groups', 'connections'].map(key => `${key} ${count(workload[key])}`)
+			.join(', ').replace(/^c/, 'C') + '.';
+}
+
+function describeFailures({name, workload}) {
+	const failed = Object.entries(workload.failed).filter(([, n]) => n > 0).map(([api, n]) => `${count(n)} ${api}`);
+	return failed.length > 0 && `Failed requests of phase ${name}: ${failed.join(', ')}.`;
 }
 
 function renderSteps(steps) {
@@ -213,34 +274,59 @@ function renderGroups(phases) {
 
 function renderRun(result) {
 	const {phases, violations, doubt} = result, findings = ['read', 'lost', 'duplicated', 'reordered', 'corrupt'];
+	const workloads = phases.filter(p => p.workload);
 	const kind = violations ? 'fail' : doubt ? 'inconclusive' : 'pass';
 	heading(result.name || 'loadgen run', `${result.target}, ${new Date(result.beganMs).toISOString()}` +
 		(result.workers ? `, ${result.workers} workers` : ''), kind, result.headline,
-		[...result.findings.slice(0, 20), violations && doubt]);
+		[...result.findings.slice(0, 20), violations && doubt, ...workloads.map(describeFailures)]);
+	document.body.append(...workloads.map(p => html('p', {}, describeWorkload(p))));
 	const outcomes = Object.entries({rejected: p => p.records.refused + p.records.refusedWithBatch,
 		failed: p => p.records.failed + p.records.unknown, aborted: p => p.total.fates?.aborted})
 		.filter(([, of]) => phases.some(of));
 	document.body.append(table(['phase', 'sent', 'acked', 'acked/s', ...outcomes.map(([name]) => name), ...findings,
-		'unavailable', 'p99'],
-		phases.map(p => [`${p.name} (${p.engine})`, count(p.records.sent), count(p.records.acked), number(p.perSecond.acked),
+		'writes unavailable', workloads.length ? 'p99 of all APIs' : 'p99'],
+		phases.map(p => [`${p.name} (${p.workload ? 'workload' : p.engine})`, count(p.records.sent), count(p.records.acked), number(p.perSecond.acked),
 			...outcomes.map(([, of]) => count(of(p))),
 			...findings.map(name => count(p.total[name])), number(p.unavailableSeconds) + ' s',
 			p.latencyNs.response.count ? duration(p.latencyNs.response.p99) : '-'])),
 		...phases.filter(p => p.limit).map(p => note(`${p.name}: ${p.limit}`)),
 		...phases.filter(p => p.ramp && !p.records.throttledResponses).map(p => note(
 			`${p.name}: the highest rate with a p99 response time within ` +
-			`${p.ramp.latencyLimitMs} ms was ${number(p.ramp.highestRate)} records/s`)),
+			`${p.ramp.latencyLimitMs} ms was ${number(p.ramp.highestRate)} ${p.workload ? 'requests' : 'records'}/s`)),
 		...phases.filter(p => p.acks === 0).map(p => note(`${p.name}: with acks=0, the broker's rate was not measured, ` +
 			'and records that arrive after the final read count as lost')));
 	for (const history of result.histories ?? [])
 		section('History of ' + history.title,
 			html('pre', {}, history.events.map(e => `${e.at.toFixed(3).padStart(9)} s  ${e.text}`).join('\n')));
+	phases.forEach((p, i) => result.phaseTables[i].forEach(t => renderFigures(t, phases.length > 1 ? p.name + ': ' : '')));
 	renderGroups(phases);
 	renderTimeline(result);
 	if (result.steps.length)
 		renderSteps(result.steps);
-	section('Latency by percentile', spectrum(phases.flatMap(p =>
-		[[p.name + ': response time', p.latencyNs.response], [p.name + ': service time', p.latencyNs.service]])));
+	renderSpectra(phases);
+	section('The report in the terminal', html('pre', {}, result.terminal.trim()));
+}
+
+function renderSideBySide({compared, tables}) {
+	const phases = compared.flatMap(r => r.phases), axes = {...timeAxis(phases), yFormat: count};
+	const plot = (title, entries, value, options) => section(title,
+		chart(compared.map(r => overTime(entries(r.phases), r.label, value)), {...axes, ...options}));
+	const spectra = histograms => spectrum(compared.flatMap(r => r.phases.flatMap(p =>
+		histograms(p).map(([name, h]) => [[r.label, r.phases.length > 1 && p.name, name].filter(Boolean).join(', '), h]))));
+	document.title = 'loadgen report';
+	document.body.append(html('h1', {}, 'Loads side by side'), ...compared.map(r => html('p', {},
+		html('strong', {}, r.label + ': '), `${r.file}, against ${r.target}`, note(r.headline))));
+	tables.forEach(figures => renderFigures(figures));
+	plot('Acknowledged records per second', wholeSeconds, perSecond('acked'));
+	if (hasMember(phases, 'failures'))
+		plot('Errors of all APIs, per second', wholeSeconds, perSecond('failures'));
+	plot(`p99 response time of ${measuredRequests(phases)}`, allSeconds, s => s.p99, {yScale: logScale, yFormat: duration});
+	if (hasMember(phases, 'lag'))
+		plot('Consumer lag, records', allSeconds, s => s.lag);
+	section('Response time of writes by percentile',
+		spectra(p => [['', p.workload ? p.workload.apis?.Produce : p.latencyNs.response]]));
+	if (phases.some(p => p.workload?.consumers?.length))
+		section('End-to-end latency by percentile', spectra(p => (p.workload?.consumers ?? []).map(c => [c.name, c.endToEnd])));
 }
 
 const MEASURES = {cpu: 'CPU per request', service: 'time per request, full speed', p50: 'p50', p99: 'p99', 'p99.9': 'p99.9',
@@ -348,8 +434,8 @@ function renderCost(result) {
 		section(`${MEASURES[key]} in each measurement window`, chart(['A', 'B'].map(variant => ({name: variant,
 			points: result.windows.filter(w => w.variant === variant && key in w).map(w => [w.at, w[key]])
 				.sort((a, b) => a[0] - b[0])})),
-			{xFormat: s => count(s) + ' s', yFormat: key === 'throughput' ? count : duration}));
+			{xFormat: s => count(s) + ' s', xValues: result.windows.map(w => w.at), yFormat: key === 'throughput' ? count : duration}));
 }
 
 const embedded = JSON.parse(document.getElementById('result').textContent);
-(embedded.comparisons ? renderCost : renderRun)(embedded);
+(embedded.comparisons ? renderCost : embedded.compared ? renderSideBySide : renderRun)(embedded);

@@ -10,7 +10,6 @@
 #include "loadgen/run/members.h"
 #include "loadgen/run/print.h"
 #include "loadgen/run/workload_print.h"
-#include "loadgen/run/workloads.h"
 
 #define UNBATCHED_BELOW 1.5   /* records per request */
 
@@ -53,18 +52,12 @@ const char *lg_limit_text(const struct lg_load *load, char *buf, size_t size)
 
 /* ---- one phase ---- */
 
-static void report_target(const struct lg_run_phase *run_phase, FILE *out)
+static void report_target(const struct lg_load *load, const json_t *phase_json, FILE *out)
 {
-	const struct lg_load *load = &run_phase->load;
 	const struct lg_phase *phase = load->phase;
-	const struct lg_workload *workload = phase->workload;
 
-	if (workload) {
-		lg_printf(out, "\nphase %s: workload %s, ", phase->name, workload->name);
-		fprintf(out, "clients %d, groups %d, connections %d\n", workload->totals.clients,
-			workload->totals.groups, run_phase->workload->traffic->connections);
-		fprintf(out, "  topics       %-10d %s-*, partitions %d, replication factor %d\n", workload->totals.topics,
-			phase->topic, (int)load->npartitions, run_phase->workload->traffic->replication_factor);
+	if (phase->workload) {
+		lg_workload_print_heading(phase_json, phase->topic, out);
 		return;
 	}
 	lg_printf(out, "\nphase %s: topic %s ", phase->name, phase->topic);
@@ -140,11 +133,11 @@ static void put_ms(const struct kh_hist *hist, int64_t ns, FILE *out)
 		fprintf(out, "%10s", "-");
 }
 
-void lg_report_latencies(const struct lg_meter *meter, FILE *out)
+static void report_latencies(const struct lg_meter *meter, const char *head, FILE *out)
 {
 	static const double percentiles[] = {50, 90, 99, 99.9};
 
-	fprintf(out, "  %-16s%10s%10s%10s%10s%10s\n", "ms", "p50", "p90", "p99", "p99.9", "max");
+	fprintf(out, "  %-16s%10s%10s%10s%10s%10s\n", head, "p50", "p90", "p99", "p99.9", "max");
 	for (int i = 0; i < LG_NLATENCIES; i++) {
 		const struct kh_hist *hist = &meter->total[i];
 
@@ -154,6 +147,11 @@ void lg_report_latencies(const struct lg_meter *meter, FILE *out)
 		put_ms(hist, kh_max(hist), out);
 		fputc('\n', out);
 	}
+}
+
+void lg_report_latencies(const struct lg_meter *meter, FILE *out)
+{
+	report_latencies(meter, "ms", out);
 }
 
 static void report_outcomes(const struct lg_load *load, FILE *out)
@@ -236,21 +234,22 @@ static void report_tally(const struct lg_run *run, int i, FILE *out)
 static void report_phase(const struct lg_run *run, int i, const json_t *result, FILE *out)
 {
 	const struct lg_run_phase *phase = &run->phases[i];
+	const json_t *json = json_array_get(json_object_get(result, "phases"), (size_t)i);
 	char limit[400];
 
-	report_target(phase, out);
+	report_target(&phase->load, json, out);
 	report_plan(&phase->load, out);
 	if (!phase->load.started) {
 		fprintf(out, "  the phase did not start%s%s\n", phase->err.code ? ": " : "", phase->err.text);
 		return;
 	}
 	report_counts(&phase->load, out);
-	lg_report_latencies(&phase->load.meter, out);
-	lg_workload_print(json_array_get(json_object_get(result, "phases"), (size_t)i), out);
+	report_latencies(&phase->load.meter, phase->load.phase->workload ? "all APIs, ms" : "ms", out);
+	lg_workload_print(json, out);
 	report_outcomes(&phase->load, out);
 	report_view(phase, out);
 	report_tally(run, i, out);
-	lg_groups_print(json_array_get(json_object_get(result, "phases"), (size_t)i), out);
+	lg_groups_print(json, out);
 	if (phase->load.counters.not_sent > 0)
 		fprintf(out, "  note: the latencies exclude the records that were not sent\n");
 	if (lg_limit_text(&phase->load, limit, sizeof limit)[0])

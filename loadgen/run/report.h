@@ -30,7 +30,10 @@ json_t *lg_fetch_json(struct lg_reader *reader, const char *target, double secon
 json_t *lg_wire_fetch_json(const struct lg_fetch_stats *stats, const char *target);
 /* Writes directory/result.json. KT_EFILE, KT_ENOMEM. */
 int lg_result_write(json_t *result, const char *directory, struct kt_err *err);
-/* Writes directory/report.html, which plots the result of a run, a merge or a cost measurement. */
+/* Writes directory/report.html, which plots a cost measurement or a comparison. */
 int lg_html_write(const json_t *result, const char *directory, struct kt_err *err);
+/* The same for the result of a run or a merge. The page also has the terminal's report, which `print` prints. */
+int lg_html_write_load(const json_t *result, void (*print)(const void *arg, FILE *out), const void *arg,
+		       const char *directory, struct kt_err *err);
 
 #endif

@@ -2,28 +2,36 @@
 
 #include "loadgen/client/lease.h"
 #include "loadgen/run/members.h"
+#include "loadgen/run/phase_tables.h"
 #include "loadgen/run/print.h"
+#include "loadgen/run/table.h"
+
+void lg_workload_print_heading(const json_t *phase, const char *prefix, FILE *out)
+{
+	const json_t *workload = json_object_get(phase, "workload");
+
+	lg_printf(out, "\nphase %s: workload %s, clients %lld, groups %lld, connections %lld\n",
+		  lg_string(phase, "name"), lg_string(workload, "name"), lg_integer(workload, "clients"),
+		  lg_integer(workload, "groups"), lg_integer(workload, "connections"));
+	lg_printf(out, "  topics       %-10lld %s%spartitions %lld, replication factor %lld\n",
+		  lg_integer(workload, "topics"), prefix ? prefix : "", prefix ? "-*, " : "",
+		  lg_integer(workload, "partitions"), lg_integer(workload, "replicationFactor"));
+}
 
 void lg_workload_print(const json_t *phase, FILE *out)
 {
-	static const char *const percentiles[] = {"p50", "p90", "p99", "p99.9", "max"};
 	const json_t *workload = json_object_get(phase, "workload");
-	double responses = lg_number(workload, "responses");
+	json_t *tables, *value;
 	const char *api;
-	json_t *value;
 	size_t i;
 
-	if (responses > 0)
-		fprintf(out, "  %-18s%8s%10s%10s%10s%10s%10s\n", "response time, ms", "p50", "p90", "p99", "p99.9",
-			"max", "share");
-	json_object_foreach (json_object_get(workload, "apis"), api, value) {
-		if (responses <= 0 || lg_integer(value, "count") == 0)
-			continue;
-		lg_printf(out, "  %-18s", api);
-		for (i = 0; i < sizeof percentiles / sizeof *percentiles; i++)
-			fprintf(out, " %*.3f", i == 0 ? 7 : 9, lg_number(value, percentiles[i]) / 1e6);
-		fprintf(out, " %7.1f %%\n", 100 * lg_number(value, "count") / responses);
-	}
+	if (!workload)
+		return;
+	tables = json_array();
+	lg_workload_tables(tables, phase);
+	lg_tables_print(tables, "  ", out);
+	json_decref(tables);
+	fputc('\n', out);
 	json_object_foreach (json_object_get(workload, "failed"), api, value)
 		if (json_integer_value(value) > 0)
 			lg_printf(out, "  failed       %-10lld %s requests\n", json_integer_value(value), api);
