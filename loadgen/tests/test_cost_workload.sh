@@ -7,7 +7,13 @@ cost() {
 	with_defaults '--rounds 4 --window 0.02 --warm-up 0 --rate 2000' \
 		"$build/loadgen" cost -b "$bootstrap" --out "$dir/out" "$@"
 }
-dose() { cost --workload mixed --observer Dose "${@/#/--option=Dose.}" "${more[@]}"; }
+# Its consumers do not wait, so a busy machine cannot add requests to the mix.
+cat >"$dir/shares.json" <<'EOF'
+{"topics": 20, "partitions": 3, "connections": 16, "producers": [{"clients": 20, "share": 45, "records": 4}],
+ "consumers": [{"groups": 8, "members": 3, "topics": 3, "fetch": 40, "commit": 5, "heartbeat": 6}],
+ "metadata": 2, "other": 2}
+EOF
+dose() { cost --workload "$dir/shares.json" --observer Dose "${@/#/--option=Dose.}" "${more[@]}"; }
 result=$dir/out/result.json
 start_cluster() {
 	start --nodes 2 --port 0 --plugin "$build/plugins/doses.so" --set group.initial.rebalance.delay.ms=0
@@ -17,9 +23,11 @@ start_cluster || exit 1
 # An API's latency needs four rounds that sent it, and a stall can cut a round short. So these runs have spare rounds.
 more=(--rate 1000 --window 0.06 --rounds 8)
 expect 0 'an observer that is slow on commits and heartbeats' dose shape=group us=2000
+holds "$result" '.apis | (.Produce.share / .Heartbeat.share | . > 6.5 and . < 8.5) and .Fetch.share > 0'
+holds "$result" '.apis.Heartbeat.p50.bNs > 2000000 and .comparisons[0].cpu.bNs > 180000'
+expect 0 'consumers that wait' cost --workload mixed --observer NoOpObserver "${more[@]}"
 says '^workload mixed: 210 clients, 100 topics, 40 groups'
-holds "$result" '.apis | map_values(.share * 20 | round * 5) | .Produce == 40 and (has("Fetch") | not)'
-holds "$result" '.apis.OffsetCommit.p50.bNs > 2000000 and .comparisons[0].cpu.bNs > 95000'
+holds "$result" '.apis | has("Fetch") | not'
 
 more=(--max-growth 1000)
 expect 1 'a leak beyond --max-growth' dose shape=leak bytes=7000

@@ -32,10 +32,10 @@ fi
 
 # A busy machine may start a worker late or slow it down, which are the only doubts that are allowed.
 expect '0 4' 'the logs merge' merged "$dir/logs"
-says '^  Produce  .* 4[45]\.[0-9] %'
+says '^  Produce  .* %'
 holds "$result" '.workers == 3 and .violations == 0 and (.doubt | . == "" or test("start|missed the requested rate"))'
-holds "$result" '.phases[0] | .workload.requests == 1200 and .latencyNs.response.count == 1200 and
-	(.workload.apis | map(.count) | add) == 1200 and .workload.connections == 16 and
+holds "$result" '.phases[0] | (.workload.apis.Produce.count / 1200 | . > 0.37 and . < 0.42) and
+	(.workload | (.apis | map(.count) | add) == .requests and [.topics, .clients, .groups] == [100, 210, 40]) and
 	.total.read == .records.sent and (.timeline | map(.acked) | add) == .records.acked and
 	(.timeline | map(.max) | max) == .latencyNs.response.max'
 check 'the merged report' [ -s "$dir/out/report.html" ]
@@ -46,7 +46,7 @@ expect '0 4' 'counts that merge has no rule for' changed '.new = 100 | .phases[0
 holds "$result" '.new == 300 and .phases[0].new.count == 3 and .seed == 1 and
 	.phases[0].workload.replicationFactor == 3'
 expect 1 'a violation of one worker' changed 'if .worker.index == 1 then .violations = 1 else . end'
-expect 2 'another workload' changed '.phases[0].workload.clients += .worker.index'
+expect 2 'another workload' changed '.phases[0].workload.file.clients += .worker.index'
 expect 2 'a missing log' changed 'select(.worker.index != 1)'
 says 'worker 1 of 3 is missing'
 sed 's/^/[pod\/loadgen-0\/loadgen] 2030-01-31T12:00:00Z /; s/$/\r/' "$dir/logs" >"$dir/prefixed"
