@@ -14,7 +14,7 @@ struct cf_workflow {
 	const char *name;
 	const char *ability;	 /* completes "An application can" */
 	const char *const *apis; /* without one of these, a broker does not offer the workflow; ends with NULL */
-	/* APIs and verbs whose bugs are this workflow's, whichever case meets them; ends with NULL */
+	/* APIs whose bugs are this workflow's, whichever case meets them; ends with NULL */
 	const char *const *owns;
 };
 

@@ -193,6 +193,8 @@ static void print_saved(json_t *finding)
 
 static void save(struct session *session, json_t *finding, const char *name)
 {
+	if (!sends_sequences())
+		json_object_set_new(json_object_get(finding, "case"), "foreignIds", json_true());
 	if (!given.out || !json_object_get(finding, "case") || session->err.code ||
 	    cf_finding_save(finding, given.out, sends_sequences() ? "diff" : "records", name, &session->err))
 		return;

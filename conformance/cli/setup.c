@@ -213,10 +213,10 @@ char **cf_take_command(int *argc, char **argv)
 	return NULL;
 }
 
-static bool selects_family(const struct cf_items *items, const char *family)
+static bool selects_family(const struct cf_items *items, unsigned flags)
 {
 	for (size_t i = 0; i < items->n; i++)
-		if (!items->v[i].disabled && strcmp(items->v[i].instance.cas->family, family) == 0)
+		if (!items->v[i].disabled && (items->v[i].instance.cas->family_flags & flags))
 			return true;
 	return false;
 }
@@ -225,9 +225,9 @@ static bool selects_family(const struct cf_items *items, const char *family)
 static void load_test_plugins(struct cf_setup *setup)
 {
 	setup->profile.launcher->plugins = json_object();
-	if (selects_family(setup->items, "validators"))
+	if (selects_family(setup->items, CF_FAMILY_VALIDATORS))
 		cf_load_test_validators(&setup->profile);
-	if (selects_family(setup->items, "observer"))
+	if (selects_family(setup->items, CF_FAMILY_OBSERVERS))
 		cf_load_test_observer(&setup->profile);
 }
 

@@ -125,24 +125,13 @@ void cf_pair_create_topic(struct cf_pair *pair, json_t *spec, bool gets_records)
 static int ask(struct cf_run *run, const char *actor, const char *verb, json_t *args, json_t *more,
 	       struct cf_outcome *out, struct kt_err *err)
 {
-	struct cf_step step = {.verb = cf_verbs, .args = more, .actor = actor, .drawn = true};
+	struct cf_step step = {.verb = cf_verb_find(verb), .args = more, .actor = actor, .drawn = true};
 
-	while (strcmp(step.verb->name, verb) != 0)
-		step.verb++;
 	json_object_update_missing(more, args);
 	cf_outcome_fini(out);
 	cf_step_ask(run, &step, (struct cf_send_options){.actor = actor, .adapts_creation = true}, out, err);
 	json_decref(more);
 	return err->code;
-}
-
-static const char *verb_of(json_t *step)
-{
-	const struct cf_verb *verb = cf_verbs;
-
-	while (!json_object_get(step, verb->name))
-		verb++;
-	return verb->name;
 }
 
 /* Kafka rejects DeleteRecords on a compacted topic, and a transactional batch without a transactional id, as it does
@@ -449,7 +438,7 @@ static void run_request(struct exchange *x)
 /* The verbs of histories check their responses themselves, so only their outcome is compared. */
 static void run_history_verb(struct exchange *x)
 {
-	x->api = verb_of(x->step);
+	x->api = cf_verb_of(x->step)->name;
 	for (int side = 0; side < CF_SIDES && x->pair->ending == CF_RUNNING; side++) {
 		struct cf_run *run = &x->pair->runs[side];
 		struct kt_err err = {0};

@@ -22,9 +22,17 @@ static void died(struct cf_mishap *mishap, const struct kt_err *end, json_t *row
 	}
 }
 
+static bool has_need(const struct cf_case *cas, const char *glob)
+{
+	for (size_t i = 0; i < cas->nneeds; i++)
+		if (fnmatch(glob, cas->needs[i], 0) == 0)
+			return true;
+	return false;
+}
+
 static bool needs_authorizer(const struct cf_instance *instance)
 {
-	return strcmp(instance->cas->family, "authorization") == 0 || fnmatch("sweep.*-acls", instance->id, 0) == 0;
+	return (instance->cas->family_flags & CF_FAMILY_NEEDS_AUTHORIZER) || has_need(instance->cas, "api:*Acls");
 }
 
 /* If an item needs an authorizer, gives the profile two logins and returns the broker's options; else NULL. */
@@ -50,7 +58,7 @@ static json_t *secure(struct cf_items items, struct cf_profile *profile)
 
 static bool needs_timers(const struct cf_instance *instance)
 {
-	return strncmp(instance->id, "aged.expiry.", strlen("aged.expiry.")) == 0;
+	return has_need(instance->cas, "setting:*.check.interval.ms");
 }
 
 /* Returns the broker's options for items that wait for its periodic tasks, or NULL. */

@@ -12,20 +12,23 @@
 
 KT_EMBED(cf_policy_templates, "conformance/policy/cases.json");
 
-static struct cf_verb *all_verbs(void)
+static const struct cf_verb **all_verbs(void)
 {
-	const struct cf_verb own[] = {
-		cf_use_topic_verb, cf_enable_verb, cf_disable_verb, cf_samples_verb, cf_offer_verb, cf_route_verb, {0}};
-	struct cf_verb *verbs;
-	size_t n = 0;
+	static const struct cf_verb *const own[] = {&cf_use_topic_verb,
+						    &cf_enable_verb,
+						    &cf_disable_verb,
+						    &cf_samples_verb,
+						    &cf_offer_verb,
+						    &cf_route_verb,
+						    NULL};
+	size_t n = 0, count = sizeof own / sizeof(struct cf_verb *);
 
-	while (cf_verbs[n].name)
+	while (cf_verbs[n])
 		n++;
-	verbs = malloc(n * sizeof *verbs + sizeof own);
-	if (verbs) {
-		memcpy(verbs, cf_verbs, n * sizeof *verbs);
-		memcpy(verbs + n, own, sizeof own);
-	}
+	const struct cf_verb **verbs = calloc(n + count, sizeof(struct cf_verb *));
+
+	for (size_t i = 0; verbs && i < n + count; i++)
+		verbs[i] = i < n ? cf_verbs[i] : own[i - n];
 	return verbs;
 }
 

@@ -8,6 +8,7 @@
 #include "conformance/policy/verbs.h"
 #include "conformance/run/result/result.h"
 #include "conformance/run/verbs/verbs.h"
+#include "conformance/suite/access.h"
 #include "conformance/target/new_topic.h"
 #include "lib/wire/batch.h"
 
@@ -362,11 +363,44 @@ static const struct cf_arg offer_args[] = {
 	{0},
 };
 
-const struct cf_verb cf_use_topic_verb = {"useTopic", topic_args, use_topic, false, "finds or creates the topic", true};
+const struct cf_verb cf_use_topic_verb = {
+	.name = "useTopic",
+	.help = "finds or creates the topic",
+	.args = topic_args,
+	.with_run = use_topic,
+	.flags = CF_VERB_JUDGES_DENIALS,
+	.accesses = CF_ACCESSES({KW_API_CreateTopics, CF_TOPIC, "topic", "Create", true},
+				{KW_API_Produce, CF_TOPIC, "topic", "Write", true},
+				{KW_API_Fetch, CF_TOPIC, "topic", "Read", false},
+				{KW_API_DeleteTopics, CF_TOPIC, "topic", "Delete", true}),
+};
+
 const struct cf_verb cf_enable_verb = {
-	"enable", topic_args, enable_rule, false, "creates a topic, then sets topicConfig", false};
+	.name = "enable",
+	.help = "creates a topic, then sets topicConfig",
+	.args = topic_args,
+	.with_run = enable_rule,
+};
+
 const struct cf_verb cf_disable_verb = {
-	"disable", topic_args, disable_rule, false, "creates a topic without validators", false};
-const struct cf_verb cf_samples_verb = {"samples", samples_args, send_samples, false, "sends each sample alone", true};
-const struct cf_verb cf_offer_verb = {"offer", offer_args, send_requests, false, "sends samples and reads them back",
-				      true};
+	.name = "disable",
+	.help = "creates a topic without validators",
+	.args = topic_args,
+	.with_run = disable_rule,
+};
+
+const struct cf_verb cf_samples_verb = {
+	.name = "samples",
+	.help = "sends each sample alone",
+	.args = samples_args,
+	.with_run = send_samples,
+	.flags = CF_VERB_JUDGES_DENIALS,
+};
+
+const struct cf_verb cf_offer_verb = {
+	.name = "offer",
+	.help = "sends samples and reads them back",
+	.args = offer_args,
+	.with_run = send_requests,
+	.flags = CF_VERB_JUDGES_DENIALS,
+};

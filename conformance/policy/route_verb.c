@@ -8,6 +8,7 @@
 #include "conformance/base/config_messages.h"
 #include "conformance/policy/route.h"
 #include "conformance/run/session/validations.h"
+#include "conformance/suite/access.h"
 
 static const char *const form_texts[FORMS] = {"", "after another config", "in the second topic of the request",
 					      "in the oldest API version"};
@@ -320,5 +321,14 @@ static const struct cf_arg route_args[] = {
 	{0},
 };
 
-const struct cf_verb cf_route_verb = {"route", route_args, run_route, false, "tries to apply an illegal config value",
-				      true};
+const struct cf_verb cf_route_verb = {
+	.name = "route",
+	.help = "tries to apply an illegal config value",
+	.args = route_args,
+	.with_run = run_route,
+	.flags = CF_VERB_JUDGES_DENIALS,
+	.accesses = CF_ACCESSES({KW_API_CreateTopics, CF_TOPIC, "topic", "Create", true},
+				{KW_API_AlterConfigs, CF_TOPIC, "topic", "AlterConfigs", true},
+				{KW_API_CreatePartitions, CF_TOPIC, "topic", "Alter", true},
+				{KW_API_DeleteTopics, CF_TOPIC, "topic", "Delete", true}),
+};

@@ -390,6 +390,6 @@ void cf_rules_fini(struct cf_rules *rules)
 	if (rules->defs)
 		fb_configdefs_free(rules->defs);
 	json_decref(rules->legal_configs);
-	free(rules->verbs);
+	free((void *)rules->verbs);
 	free(rules->v);
 }

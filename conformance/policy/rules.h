@@ -47,10 +47,10 @@ struct cf_rules {
 	struct fb_configdefs *defs;
 	struct cf_rule *v;
 	size_t n;
-	json_t *legal_configs;	    /* name -> value; every test topic gets them */
-	const char *topic_template; /* of every topic that the run creates, or NULL */
-	int partitions, replicas;   /* legal counts; 0 without such a rule */
-	struct cf_verb *verbs;	    /* of the rules' cases */
+	json_t *legal_configs;	      /* name -> value; every test topic gets them */
+	const char *topic_template;   /* of every topic that the run creates, or NULL */
+	int partitions, replicas;     /* legal counts; 0 without such a rule */
+	const struct cf_verb **verbs; /* of the rules' cases */
 };
 
 /* Reads a policy file and its samples. cf_rules_fini() may be called whatever the outcome, and on zeroed rules. */

@@ -59,8 +59,8 @@ static void add_route(json_t *policy, json_t *row)
 	json_t *got = cf_at(row, "steps[0].got");
 	bool is_tested = cf_verdict_judged(cf_row_verdict(row)) && json_object_get(got, "route");
 
-	if ((fnmatch("policy.configs.*", id, 0) != 0 && fnmatch("policy.names.*", id, 0) != 0) ||
-	    fnmatch("*.legal", id, 0) == 0)
+	if (!cf_row_is_of(row, CF_FAMILY_POLICY) ||
+	    cf_mentions(json_object_get(row, "requirements"), "policy.records") || fnmatch("*.legal", id, 0) == 0)
 		return;
 	json_array_append_new(json_object_get(policy, "routes"),
 			      json_pack("{s:s, s:s, s:O*, s:O*}", "case", id, "state",

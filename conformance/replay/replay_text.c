@@ -5,6 +5,7 @@
 
 #include "conformance/base/protocol.h"
 #include "conformance/run/result/result.h"
+#include "conformance/run/session/verb_table.h"
 #include "lib/text/base64.h"
 #include "lib/text/wrap.h"
 
@@ -103,6 +104,11 @@ static void print_answer(json_t *step)
 	}
 }
 
+static bool reads_end_offset(json_t *step)
+{
+	return cf_verb_api(cf_verb_find(cf_text(step, "verb"))) == KW_API_ListOffsets;
+}
+
 static void print_step(const char *what, json_t *step)
 {
 	json_int_t offset = cf_integer(json_object_get(step, "got"), "offset", -1);
@@ -112,7 +118,7 @@ static void print_step(const char *what, json_t *step)
 	snprintf(word, sizeof word, "%s", what);
 	kt_clean(word);
 	printf("%-10s ", word);
-	if (strcmp(cf_text(step, "verb"), "endOffset") == 0 && offset >= 0)
+	if (reads_end_offset(step) && offset >= 0)
 		printf("%lld %s in the topic", (long long)offset, offset == 1 ? "record" : "records");
 	else
 		print_answer(step);
@@ -160,7 +166,7 @@ void cf_replay_print_outcome(const struct cf_incident *incident, json_t *row, js
 	size_t i, answers = 0;
 
 	json_array_foreach (steps, i, step) {
-		bool end = strcmp(cf_text(step, "verb"), "endOffset") == 0;
+		bool end = reads_end_offset(step);
 
 		if (strcmp(cf_text(step, "verb"), "readBack") == 0) { /* no step of the incident */
 			print_step("read back", step);

@@ -166,7 +166,7 @@ static void add_rerun(json_t *cause, json_t *row)
 		json_object_set(cause, "replay", cf_at(row, "finding.replay"));
 	else if (json_object_get(row, "foundIn") || json_object_get(row, "case"))
 		json_object_set_new(cause, "only", json_stringn(id, end ? (size_t)(end - id) : strlen(id)));
-	else if (strcmp(cf_text(row, "family"), CF_SETUP) == 0)
+	else if (cf_row_is_of(row, CF_FAMILY_SETUP))
 		json_object_set_new(cause, "only", json_string(CF_SANITY_CASE));
 }
 
@@ -188,7 +188,7 @@ static void count_samples(json_t *json, const struct cf_row *row)
 {
 	size_t count = json_array_size(cf_at(cf_row_decisive_step(row->json), "got.wrong"));
 
-	if (count > 0 && strcmp(row->family, "policy") == 0)
+	if (count > 0 && (row->family_flags & CF_FAMILY_POLICY))
 		json_object_set_new(
 			json, "summary",
 			json_sprintf("%zu %s a wrong verdict", count, count == 1 ? "sample has" : "samples have"));

@@ -79,7 +79,7 @@ static const struct cf_workflow *owner_of(const struct cf_row *row)
 {
 	const struct cf_workflow *owner = cf_workflow_owner(row->client.name ? row->client.last_api : row->step_api);
 
-	return owner ? owner : cf_workflow_owner(row->verb);
+	return owner || !row->verb->workflow ? owner : cf_workflow_find(row->verb->workflow);
 }
 
 /* The way of reading that has missed records which another read finds intact. */
@@ -95,7 +95,7 @@ static const struct cf_workflow *promise_of(const struct cf_row *row)
 {
 	const struct cf_kind_info *kind = &cf_kinds[row->own.kind];
 
-	if (row->own.kind == CF_KIND_STATE_LOST && strcmp(row->verb, "everyConfig") == 0)
+	if (row->own.kind == CF_KIND_STATE_LOST && (row->verb->flags & CF_VERB_TRIES_CONFIGS))
 		return cf_workflow_find("config-admin"); /* no restart has lost it */
 	if (kind->workflow)
 		return cf_workflow_find(kind->workflow);
@@ -273,9 +273,10 @@ static bool may_stop(const struct cf_failure *cause, const struct cf_failure *fa
 	    (row->step_version < 0 || row->step_version == cf_version_of(client->client.sent, row->step_api)))
 		return true;
 	/* Many clients get over a broken invariant. */
-	return cf_task_rating(client) == CF_FAILS && strcmp(row->family, CF_INVARIANTS) != 0 && cf_is_essential(row) &&
-	       row->is_valid && !row->event && cf_kinds[kind_of(cause)].effect >= CF_EFFECT_STOPS &&
-	       has_sent(client, row) && (cause->blamed == workflow || *row->broken_api);
+	return cf_task_rating(client) == CF_FAILS && !(row->family_flags & CF_FAMILY_INVARIANTS) &&
+	       cf_is_essential(row) && row->is_valid && !row->event &&
+	       cf_kinds[kind_of(cause)].effect >= CF_EFFECT_STOPS && has_sent(client, row) &&
+	       (cause->blamed == workflow || *row->broken_api);
 }
 
 /* A client tells that its task has failed, but seldom why. Unless a case has its symptom, it joins the cause that may

@@ -18,6 +18,7 @@
 #include "conformance/run/result/row_view.h"
 #include "conformance/run/result/witnesses.h"
 #include "conformance/report/wording.h"
+#include "conformance/run/session/verb_table.h"
 #include "lib/text/file.h"
 
 enum { MAX_TABLE_ROWS = 40, CELL_SIZE = 700 };
@@ -88,7 +89,7 @@ static void choose_difference(struct report *report, const struct cf_suite *suit
 static bool has_program(json_t *row)
 {
 	json_t *first = cf_at(row, "differences[0]");
-	bool is_read = strcmp(cf_text(cf_row_decisive_step(row), "verb"), "read") == 0 &&
+	bool is_read = cf_step_row_has(cf_row_decisive_step(row), CF_VERB_COMPARES_RECORDS) &&
 		       strstr(cf_text(row, "field"), "value");
 
 	if (cf_kinds[cf_row_kind(row)].spares_java)
@@ -210,7 +211,7 @@ static void put_requirements(FILE *out, const struct report *report)
 
 static bool is_of_policy(const struct report *report)
 {
-	return strcmp(cf_text(report->row, "family"), "policy") == 0;
+	return cf_row_is_of(report->row, CF_FAMILY_POLICY);
 }
 
 static void put_description(FILE *out, const struct report *report)
@@ -273,7 +274,7 @@ static void put_program(FILE *out, json_t *result, const char *program)
 static void put_step(FILE *out, const struct cf_step *step, json_t *taken)
 {
 	json_t *expected = cf_at(taken, "expected[0]"), *request = json_object_get(taken, "request");
-	bool is_request = request && (!step || step->verb->need_expect);
+	bool is_request = request && (!step || cf_step_has(step, CF_VERB_NEEDS_EXPECT));
 	json_t *args = is_request || !step ? request : step->args;
 	char text[CELL_SIZE];
 
@@ -386,7 +387,7 @@ static void write_report(const char *dir, const struct report *report, struct kt
 		fputs("## How to reproduce it\n\n", out);
 		if (report->program)
 			put_program(out, report->result, report->program);
-		else if (report->cas && strcmp(cf_text(cf_row_decisive_step(report->row), "verb"), "client") == 0)
+		else if (report->cas && cf_step_row_has(cf_row_decisive_step(report->row), CF_VERB_RUNS_CLIENT))
 			put_command(out, report);
 		else
 			put_table(out, report);

@@ -45,7 +45,7 @@ bool cf_is_judged_by_core(const struct cf_coverage *coverage);
 /* The API of the failing step, or else its verb. */
 static inline const char *cf_failed_api(const struct cf_row *row)
 {
-	return *row->step_api ? row->step_api : row->verb;
+	return *row->step_api ? row->step_api : row->verb_name;
 }
 
 #endif

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "conformance/run/actors/storm.h"
-#include "conformance/run/rules/configs.h"
 #include "conformance/suite/access.h"
 #include "lib/text/table.h"
 
@@ -55,7 +54,7 @@ static void add_item(struct plan *plan, const struct cf_item *item, const struct
 		return;
 	}
 	plan->id = item->instance.id;
-	if (cf_case_tries_shared_configs(item->instance.cas)) {
+	if (cf_case_has(item->instance.cas, CF_VERB_TRIES_SHARED_CONFIGS)) {
 		plan->withheld += !target->cluster_wide;
 		if (!target->cluster_wide)
 			return;
@@ -65,7 +64,7 @@ static void add_item(struct plan *plan, const struct cf_item *item, const struct
 	}
 	plan->running++;
 	cf_case_access(item->instance.cas, add_access, plan);
-	if (cf_steps_have_verb(&item->instance.cas->steps, "storm"))
+	if (cf_case_has(item->instance.cas, CF_VERB_LOADS_BROKER))
 		json_array_append_new(plan->storms, json_string(plan->id));
 	if (cf_instance_bounce(&item->instance) && !target->profile->launcher)
 		add_to_set(plan->cluster_changes, plan->id, "restart");

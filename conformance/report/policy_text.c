@@ -1,5 +1,6 @@
 #include "conformance/report/policy_text.h"
 
+#include <fnmatch.h>
 #include <stdint.h>
 #include <string.h>
 
@@ -61,25 +62,31 @@ static void put_assertion(FILE *out, const struct style *style, json_t *row)
 	put(out, style, style->cell, cf_text(row, "assertion"));
 }
 
-/* Whether the id of a route begins with the prefix. A NULL state stands for any. */
-static bool has_route(json_t *policy, const char *prefix, const char *state)
+enum route_end { CONFIG_VALUE, TOPIC_NAME };
+
+static enum route_end end_of(json_t *route)
+{
+	return fnmatch("policy.names.*", cf_text(route, "case"), 0) == 0 ? TOPIC_NAME : CONFIG_VALUE;
+}
+
+/* A NULL state stands for any. */
+static bool has_route(json_t *policy, enum route_end end, const char *state)
 {
 	json_t *route;
 	size_t i;
 
 	json_array_foreach (json_object_get(policy, "routes"), i, route)
-		if (strncmp(cf_text(route, "case"), prefix, strlen(prefix)) == 0 &&
-		    (!state || strcmp(cf_text(route, "state"), state) == 0))
+		if (end_of(route) == end && (!state || strcmp(cf_text(route, "state"), state) == 0))
 			return true;
 	return false;
 }
 
 const char *cf_open_routes_text(json_t *policy)
 {
-	if (!has_route(policy, "policy.names.", "open"))
+	if (!has_route(policy, TOPIC_NAME, "open"))
 		return "accepts illegal configs";
-	return has_route(policy, "policy.configs.", "open") ? "accepts illegal configs and topic names"
-							    : "accepts illegal topic names";
+	return has_route(policy, CONFIG_VALUE, "open") ? "accepts illegal configs and topic names"
+						       : "accepts illegal topic names";
 }
 
 static void put_findings(FILE *out, const struct style *style, json_t *policy)
@@ -95,8 +102,8 @@ static void put_findings(FILE *out, const struct style *style, json_t *policy)
 		{"unbroken", "Assertions of the schema that no derived sample breaks; add invalid samples for them",
 		 style->unbroken_shown, put_assertion},
 		{"routes",
-		 has_route(policy, "policy.names.", NULL) ? "Routes to an illegal config value or topic name"
-							  : "Routes to an illegal config value",
+		 has_route(policy, TOPIC_NAME, NULL) ? "Routes to an illegal config value or topic name"
+						     : "Routes to an illegal config value",
 		 SIZE_MAX, put_route},
 	};
 
@@ -119,7 +126,7 @@ static void put_findings(FILE *out, const struct style *style, json_t *policy)
 		}
 		fputs(style->table_end, out);
 	}
-	if (has_route(policy, "policy.configs.", "open"))
+	if (has_route(policy, CONFIG_VALUE, "open"))
 		put(out, style, style->note,
 		    "These commands apply an illegal value, which can delete records. Use a test cluster.");
 }

@@ -5,7 +5,6 @@
 #include <time.h>
 
 #include "conformance/base/notice.h"
-#include "conformance/run/session/verb_table.h"
 #include "conformance/target/bounce.h"
 
 enum { DISTANT_SILENCE_MS = 5000, NEAR_SILENCE_MS = 20000 };
@@ -16,7 +15,7 @@ static unsigned count_bounces(const struct cf_item *item)
 	unsigned count = 0;
 
 	for (size_t i = 0; !item->disabled && i < steps->n; i++)
-		count += steps->v[i].verb->run == CF_VERB(bounce);
+		count += cf_step_has(&steps->v[i], CF_VERB_BOUNCES);
 	return count;
 }
 

@@ -206,7 +206,7 @@ json_t *cf_shown_subjects(json_t *result)
 static bool asks_for_its_workflow(json_t *result, json_t *row)
 {
 	const char *family = cf_text(row, "family");
-	bool is_subject = strcmp(family, "records") == 0 || strcmp(family, "configs") == 0;
+	bool is_subject = cf_row_is_of(row, CF_FAMILY_RULES);
 
 	return *cf_text(row, "workflow") && cf_row_is_selected(row) && !(is_subject && selects_family(result, family));
 }

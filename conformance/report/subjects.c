@@ -13,22 +13,26 @@
 enum scope { ANY_ORIGIN, PROPOSAL_ONLY, KIT_ONLY, OWN_DEFECTS };
 
 static const struct subject {
-	const char *name, *families[2];
+	const char *name;
+	const char *family; /* that a user selects to test it */
+	unsigned flag;	    /* of the families of its cases */
 	enum scope scope;
 	enum cf_kind kind; /* counts here in a case of any family */
 	bool rejects;	   /* a pass needs a request that the broker rejected */
 	const char *kip;
 	const char *item; /* if only the handling of such an item can fail the subject */
 } subjects[] = {
-	{"invalid records", {"records", ""}, ANY_ORIGIN, CF_KIND_INVALID_RECORDS, true, NULL, "invalid record"},
-	{"illegal configs", {"configs", ""}, ANY_ORIGIN, CF_KIND_INVALID_CONFIG, true, NULL, "illegal config"},
-	{"validators (KIP-729)", {"validators", ""}, PROPOSAL_ONLY, CF_NKINDS, true, "KIP-729", NULL},
-	{"validators (kit rules)", {"validators", ""}, KIT_ONLY, CF_NKINDS, false, NULL, NULL},
-	{"observers (KIP-388)", {"observer", ""}, PROPOSAL_ONLY, CF_NKINDS, false, "KIP-388", NULL},
-	{"observers (kit rules)", {"observer", ""}, KIT_ONLY, CF_NKINDS, false, NULL, NULL},
-	{"upgrade checks (KIP-1294)", {"mvconfig", "config"}, PROPOSAL_ONLY, CF_NKINDS, true, "KIP-1294", NULL},
-	{"upgrade checks (kit rules)", {"mvconfig", "config"}, KIT_ONLY, CF_NKINDS, false, NULL, NULL},
-	{CF_OWN_DEFECTS, {"", ""}, OWN_DEFECTS, CF_NKINDS, false, NULL, NULL},
+	{"invalid records", "records", CF_FAMILY_RECORDS, ANY_ORIGIN, CF_KIND_INVALID_RECORDS, true, NULL,
+	 "invalid record"},
+	{"illegal configs", "configs", CF_FAMILY_CONFIGS, ANY_ORIGIN, CF_KIND_INVALID_CONFIG, true, NULL,
+	 "illegal config"},
+	{"validators (KIP-729)", "validators", CF_FAMILY_VALIDATORS, PROPOSAL_ONLY, CF_NKINDS, true, "KIP-729", NULL},
+	{"validators (kit rules)", "validators", CF_FAMILY_VALIDATORS, KIT_ONLY, CF_NKINDS, false, NULL, NULL},
+	{"observers (KIP-388)", "observer", CF_FAMILY_OBSERVERS, PROPOSAL_ONLY, CF_NKINDS, false, "KIP-388", NULL},
+	{"observers (kit rules)", "observer", CF_FAMILY_OBSERVERS, KIT_ONLY, CF_NKINDS, false, NULL, NULL},
+	{"upgrade checks (KIP-1294)", "mvconfig", CF_FAMILY_UPGRADES, PROPOSAL_ONLY, CF_NKINDS, true, "KIP-1294", NULL},
+	{"upgrade checks (kit rules)", "mvconfig", CF_FAMILY_UPGRADES, KIT_ONLY, CF_NKINDS, false, NULL, NULL},
+	{CF_OWN_DEFECTS, "", 0, OWN_DEFECTS, CF_NKINDS, false, NULL, NULL},
 };
 
 bool cf_subject_is_kit_only(const char *name)
@@ -51,10 +55,10 @@ static enum scope scope_of(json_t *result, json_t *row)
 static const struct subject *subject_of_case(json_t *result, json_t *row)
 {
 	const struct subject *end = subjects + sizeof subjects / sizeof *subjects, *subject;
-	const char *family = cf_text(row, "family");
+	unsigned flags = cf_row_family_flags(row);
 
-	for (subject = subjects; subject < end && *family && !*cf_text(row, "workflow"); subject++)
-		if ((strcmp(family, subject->families[0]) == 0 || strcmp(family, subject->families[1]) == 0) &&
+	for (subject = subjects; subject < end && !*cf_text(row, "workflow"); subject++)
+		if ((flags & subject->flag) &&
 		    (subject->scope == ANY_ORIGIN || subject->scope == scope_of(result, row)))
 			return subject;
 	for (subject = subjects; subject < end && *cf_text(row, "workflow"); subject++)
@@ -150,7 +154,7 @@ static json_t *limits_of(const struct subject *subject, const struct survey *sur
 static json_t *subject_entry(const struct subject *subject, const struct cf_result *result,
 			     const struct cf_failures *all, const struct cf_causes *causes)
 {
-	json_t *entry = json_pack("{s:s, s:s}", "name", subject->name, "family", subject->families[0]);
+	json_t *entry = json_pack("{s:s, s:s}", "name", subject->name, "family", subject->family);
 	const struct cf_row *worst = worst_row(subject, result->json, all);
 	const struct cf_row *stopper = worst_stopper(subject, result->json, causes);
 	struct survey survey = survey_of(subject, result);

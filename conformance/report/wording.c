@@ -8,6 +8,7 @@
 #include "conformance/report/validation.h"
 #include "conformance/run/result/consumers.h"
 #include "conformance/run/result/witnesses.h"
+#include "conformance/run/session/verb_table.h"
 
 enum { TEXT_SIZE = 400, MAX_DIFFERENCE = 180 };
 
@@ -69,7 +70,7 @@ json_t *cf_row_summary(json_t *row)
 	if (!*difference)
 		difference = cf_text(row, "reason");
 	/* A client's own error is all that its failure tells, so it is not cut short. */
-	if (cf_row_client_report(row) && strcmp(api, "client") == 0)
+	if (cf_row_client_report(row) && (cf_verb_find(api)->flags & CF_VERB_RUNS_CLIENT))
 		return json_string(difference);
 	snprintf(text, sizeof text, "%.100s: %.*s%s", name_request(row, name), MAX_DIFFERENCE, difference,
 		 strlen(difference) > MAX_DIFFERENCE ? "..." : "");
@@ -126,24 +127,15 @@ void cf_row_generalize(const struct cf_row *row, char *key, size_t size)
 
 /* ---- the consequence ---- */
 
-/* These verbs send no request, so the phrases for a wrong response do not describe their failures. */
+/* Some verbs send no request, so the phrases for a wrong response do not describe their failures. */
 static const char *symptom_of_verb(json_t *row)
 {
-	json_t *step = cf_row_decisive_step(row), *got = json_object_get(step, "got");
+	json_t *step = cf_row_decisive_step(row);
+	const struct cf_verb *verb = cf_verb_find(cf_text(step, "verb"));
 
-	if (cf_row_kind(row) != CF_KIND_WRONG_VALUE)
+	if (cf_row_kind(row) != CF_KIND_WRONG_VALUE || !verb->symptom)
 		return NULL;
-	if (strcmp(cf_text(step, "verb"), "restart") == 0 && strcmp(cf_text(row, "field"), "shutdown") == 0)
-		return "the broker crashes or hangs at shutdown with the case's plugin";
-	if (strcmp(cf_text(step, "verb"), "restart") == 0)
-		return *cf_text(got, "failure") ? "the broker does not restart with the case's plugin or config"
-						: "the broker starts with a config that must keep it from starting";
-	if (strcmp(cf_text(step, "verb"), "observed") != 0)
-		return NULL;
-	if (cf_integer(got, "n", 0) == 0)
-		return "the observer is not called";
-	return strcmp(cf_text(row, "field"), "n") == 0 ? "the observer is called too often or too rarely"
-						       : "the observer gets wrong data, or its calls in a wrong order";
+	return verb->symptom(cf_text(row, "field"), json_object_get(step, "got"));
 }
 
 /* The phrase of a wrong connection's kind speaks of a response or a close, so it does not fit a silent one. */

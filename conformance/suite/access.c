@@ -5,8 +5,6 @@
 
 #include "lib/wire/fields.h"
 
-#define PARTITIONS_ROUTE "/v1/partitions/"
-
 /* The schema says which fields name a topic, a group or a transactional id. For the cluster, `name` is the path of a
  * field whose presence makes the rule apply. */
 static const struct cf_access rules[] = {
@@ -97,20 +95,55 @@ bool cf_is_config_type(json_int_t type)
 
 bool cf_api_is_read_only(int api)
 {
-	const char *name = kw_api_name(api);
-
 	switch (api) {
 	case KW_API_ApiVersions:
+	case KW_API_ConsumerGroupDescribe:
+	case KW_API_DescribeAcls:
+	case KW_API_DescribeClientQuotas:
+	case KW_API_DescribeCluster:
+	case KW_API_DescribeConfigs:
+	case KW_API_DescribeDelegationToken:
+	case KW_API_DescribeGroups:
+	case KW_API_DescribeLogDirs:
+	case KW_API_DescribeProducers:
+	case KW_API_DescribeQuorum:
+	case KW_API_DescribeShareGroupOffsets:
+	case KW_API_DescribeTopicPartitions:
+	case KW_API_DescribeTransactions:
+	case KW_API_DescribeUserScramCredentials:
 	case KW_API_Fetch:
 	case KW_API_FindCoordinator:
+	case KW_API_ListConfigResources:
+	case KW_API_ListGroups:
+	case KW_API_ListOffsets:
+	case KW_API_ListPartitionReassignments:
+	case KW_API_ListTransactions:
 	case KW_API_Metadata:
 	case KW_API_OffsetFetch:
 	case KW_API_OffsetForLeaderEpoch:
 	case KW_API_SaslAuthenticate:
 	case KW_API_SaslHandshake:
+	case KW_API_ShareGroupDescribe:
+	case KW_API_StreamsGroupDescribe:
 		return true;
 	default:
-		return name && (strstr(name, "Describe") || starts_with(name, "List"));
+		return false;
+	}
+}
+
+bool cf_api_changes_offsets(int api)
+{
+	switch (api) {
+	case KW_API_AddOffsetsToTxn:
+	case KW_API_AlterShareGroupOffsets:
+	case KW_API_DeleteGroups:
+	case KW_API_DeleteShareGroupOffsets:
+	case KW_API_OffsetCommit:
+	case KW_API_OffsetDelete:
+	case KW_API_TxnOffsetCommit:
+		return true;
+	default:
+		return false;
 	}
 }
 
@@ -213,54 +246,7 @@ void cf_request_access(int api, json_t *body, cf_access_fn *visit, void *arg)
 
 /* ---- cases ---- */
 
-/* Verbs whose access does not depend on their arguments, apart from the topic. */
-static const struct {
-	const char *verb;
-	struct cf_access access;
-} verb_rules[] = {
-	{"produce", {KW_API_Produce, CF_TOPIC, "topic", "Write", true}},
-	{"frame", {KW_API_Produce, CF_TOPIC, "topic", "Write", true}},
-	{"fetch", {KW_API_Fetch, CF_TOPIC, "topic", "Read", false}},
-	{"endOffset", {KW_API_ListOffsets, CF_TOPIC, "topic", "Describe", false}},
-	{"client", {KW_API_Produce, CF_TOPIC, "topic", "Write", true}},
-	{"client", {KW_API_JoinGroup, CF_GROUP, "topic", "Read", true}},
-	{"compact", {KW_API_IncrementalAlterConfigs, CF_TOPIC, "topic", "AlterConfigs", true}},
-	{"init", {KW_API_InitProducerId, CF_TRANSACTIONAL_ID, "transactionalId", "Write", true}},
-	{"batchRules", {KW_API_InitProducerId, CF_TRANSACTIONAL_ID, "transactionalId", "Write", true}},
-	{"batchRules", {KW_API_Produce, CF_TOPIC, "topic", "Write", true}},
-	{"configRules", {KW_API_IncrementalAlterConfigs, CF_TOPIC, "topic", "AlterConfigs", true}},
-	{"write", {KW_API_Produce, CF_TOPIC, "topic", "Write", true}},
-	{"read", {KW_API_Fetch, CF_TOPIC, "topic", "Read", false}},
-	{"readAlong", {KW_API_Fetch, CF_TOPIC, "topic", "Read", false}},
-	{"shareJoin", {KW_API_ShareFetch, CF_TOPIC, "topic", "Read", false}},
-	{"trim", {KW_API_DeleteRecords, CF_TOPIC, "topic", "Delete", true}},
-	{"move", {KW_API_AlterPartitionReassignments, CF_TOPIC, "topic", "Describe", true}},
-	{"move", {KW_API_AlterPartitionReassignments, CF_CLUSTER, "", "Alter", false}},
-	{"seek", {KW_API_ListOffsets, CF_TOPIC, "topic", "Describe", false}},
-	{"commit", {KW_API_OffsetCommit, CF_TOPIC, "offsets.topic", "Read", false}},
-	{"createTopic", {KW_API_CreateTopics, CF_TOPIC, "topic", "Create", true}},
-	{"growTopic", {KW_API_CreatePartitions, CF_TOPIC, "topic", "Alter", true}},
-	{"deleteTopic", {KW_API_DeleteTopics, CF_TOPIC, "topic", "Delete", true}},
-	{"useTopic", {KW_API_CreateTopics, CF_TOPIC, "topic", "Create", true}},
-	{"useTopic", {KW_API_Produce, CF_TOPIC, "topic", "Write", true}},
-	{"useTopic", {KW_API_Fetch, CF_TOPIC, "topic", "Read", false}},
-	{"useTopic", {KW_API_DeleteTopics, CF_TOPIC, "topic", "Delete", true}},
-	{"route", {KW_API_CreateTopics, CF_TOPIC, "topic", "Create", true}},
-	{"route", {KW_API_AlterConfigs, CF_TOPIC, "topic", "AlterConfigs", true}},
-	{"route", {KW_API_CreatePartitions, CF_TOPIC, "topic", "Alter", true}},
-	{"route", {KW_API_DeleteTopics, CF_TOPIC, "topic", "Delete", true}},
-	{"register", {KW_API_BrokerRegistration, CF_CLUSTER, "", "ClusterAction", true}},
-	{"register", {KW_API_UnregisterBroker, CF_CLUSTER, "", "Alter", true}},
-	{"grant", {KW_API_CreateAcls, CF_CLUSTER, "", "Alter", false}},
-	{"level", {KW_API_UpdateFeatures, CF_CLUSTER, "", "Alter", true}},
-	{"walk", {KW_API_UpdateFeatures, CF_CLUSTER, "", "Alter", true}},
-	{"restart", {CF_RESTART, CF_CLUSTER, "", "DescribeConfigs", true}},
-	{"bounce", {KW_API_Produce, CF_TOPIC, "topic", "Write", true}},
-	{"bounce", {KW_API_ElectLeaders, CF_CLUSTER, "newEpoch", "Alter", false}},
-	{"observing", {KW_API_IncrementalAlterConfigs, CF_CLUSTER, "class", "AlterConfigs", true}},
-};
-
-static void config_verb_access(int api, json_t *args, cf_access_fn *visit, void *arg)
+void cf_config_access(int api, json_t *args, cf_access_fn *visit, void *arg)
 {
 	const char *resource = cf_text(args, "resource"), *colon = strchr(resource, ':');
 	int type = CF_CONFIG_BROKER;
@@ -272,18 +258,6 @@ static void config_verb_access(int api, json_t *args, cf_access_fn *visit, void 
 		type = CF_CONFIG_GROUP;
 	access = config_access(api, type, colon ? colon + 1 : "", args);
 	visit(arg, &access);
-}
-
-/* It only validates broker configs, but a broker that ignores validateOnly would apply dozens of them. */
-static void every_config_access(json_t *args, cf_access_fn *visit, void *arg)
-{
-	if (kw_api_key(cf_text(args, "api")) == KW_API_CreateTopics) {
-		visit(arg, &(struct cf_access){KW_API_CreateTopics, CF_TOPIC, "$run", "Create", true});
-		visit(arg, &(struct cf_access){KW_API_DeleteTopics, CF_TOPIC, "$run", "Delete", true});
-	} else {
-		config_verb_access(KW_API_IncrementalAlterConfigs, args, visit, arg);
-	}
-	config_verb_access(KW_API_DescribeConfigs, args, visit, arg);
 }
 
 /* No harmless request shows that UpdateFeatures honors validateOnly, and a new level may be irreversible. The names of
@@ -300,7 +274,7 @@ static bool may_move_level(json_t *args)
 	return json_object_get(args, "rules") != NULL;
 }
 
-static void send_access(json_t *args, cf_access_fn *visit, void *arg)
+void cf_send_access(json_t *args, cf_access_fn *visit, void *arg)
 {
 	int api = kw_api_key(cf_text(args, "api"));
 
@@ -310,71 +284,20 @@ static void send_access(json_t *args, cf_access_fn *visit, void *arg)
 		cf_request_access(api, json_object_get(args, "body"), visit, arg);
 }
 
-void cf_control_access(const char *verb, json_t *args, cf_access_fn *visit, void *arg)
+const char *cf_group_of(json_t *args)
 {
-	struct cf_access access = {CF_CONTROL, CF_TOPIC, cf_text(args, "topic"), "Alter", true};
-	const char *path = cf_text(args, "path");
-	char topic[256];
-
-	if (strcmp(verb, "control") == 0 && cf_control_writes(args) &&
-	    sscanf(path, PARTITIONS_ROUTE "%255[^/]", topic) == 1)
-		access.name = strstr(path, "/../") ? path : topic;
-	else if (strcmp(verb, "compact") != 0)
-		return;
-	visit(arg, &access);
-}
-
-static bool control_changes_cluster(json_t *args)
-{
-	return cf_control_writes(args) && !starts_with(cf_text(args, "path"), PARTITIONS_ROUTE "${");
-}
-
-static void share_join_access(json_t *args, cf_access_fn *visit, void *arg)
-{
-	const char *group = *cf_text(args, "group") ? cf_text(args, "group") : "$run";
-
-	visit(arg, &(struct cf_access){KW_API_ShareGroupHeartbeat, CF_GROUP, group, "Read", true});
-	if (json_object_get(args, "configs") || cf_flag(args, "shortLock") || cf_flag(args, "shortSession"))
-		visit(arg, &(struct cf_access){KW_API_IncrementalAlterConfigs, CF_GROUP, group, "AlterConfigs", true});
+	return *cf_text(args, "group") ? cf_text(args, "group") : "$run";
 }
 
 static void step_access(const struct cf_step *step, cf_access_fn *visit, void *arg)
 {
-	const char *verb = step->verb->name;
 	/* Threads share the case, so its reference counts must not change. */
-	json_t *args = json_deep_copy(step->args), *request;
-	size_t i;
+	json_t *args = json_deep_copy(step->args);
 
-	for (i = 0; i < sizeof verb_rules / sizeof *verb_rules; i++)
-		if (strcmp(verb, verb_rules[i].verb) == 0)
-			apply_rule(&verb_rules[i].access, args, visit, arg);
-	if (strcmp(verb, "send") == 0 || strcmp(verb, "sweep") == 0 || strcmp(verb, "requestRules") == 0)
-		send_access(args, visit, arg);
-	else if (strcmp(verb, "alter") == 0)
-		config_verb_access(KW_API_IncrementalAlterConfigs, args, visit, arg);
-	else if (strcmp(verb, "describe") == 0)
-		config_verb_access(KW_API_DescribeConfigs, args, visit, arg);
-	else if (strcmp(verb, "everyConfig") == 0)
-		every_config_access(args, visit, arg);
-	else if (strcmp(verb, "configRules") == 0 && strcmp(cf_text(args, "type"), "topic") != 0 &&
-		 strcmp(cf_text(args, "type"), "group") != 0)
-		visit(arg, &(struct cf_access){KW_API_IncrementalAlterConfigs, CF_CLUSTER, "", "AlterConfigs", false});
-	else if (strcmp(verb, "shareJoin") == 0)
-		share_join_access(args, visit, arg);
-	else if (strcmp(verb, "shareFetch") == 0 && cf_flag(args, "starting"))
-		visit(arg, &(struct cf_access){KW_API_Produce, CF_TOPIC, "$run", "Write", true});
-	else if (strcmp(verb, "group") == 0 || strcmp(verb, "commit") == 0)
-		visit(arg,
-		      &(struct cf_access){*verb == 'g' ? KW_API_JoinGroup : KW_API_OffsetCommit, CF_GROUP,
-					  *cf_text(args, "group") ? cf_text(args, "group") : "$run", "Read", true});
-	else if (strcmp(verb, "control") == 0 && control_changes_cluster(args))
-		visit(arg, &(struct cf_access){CF_CONTROL, CF_CLUSTER, "", "Alter", true});
-	send_access(json_object_get(args, "before"), visit, arg);
-	json_array_foreach (json_object_get(args, "requests"), i, request)
-		send_access(request, visit, arg);
-	json_array_foreach (json_object_get(args, "connections"), i, request)
-		for (size_t k = 0; k < json_array_size(request); k++)
-			send_access(json_array_get(request, k), visit, arg);
+	for (const struct cf_access *rule = step->verb->accesses; rule && rule->operation; rule++)
+		apply_rule(rule, args, visit, arg);
+	if (step->verb->more_accesses)
+		step->verb->more_accesses(args, visit, arg);
 	json_decref(args);
 }
 

@@ -22,12 +22,15 @@ struct cf_access {
 	bool writes;
 };
 
-typedef void cf_access_fn(void *arg, const struct cf_access *access);
-
 void cf_request_access(int api, json_t *body, cf_access_fn *visit, void *arg);
-/* The topic that a step with these expanded arguments may change through the control API. A case that changes anything
- * else that way changes the cluster. */
-void cf_control_access(const char *verb, json_t *args, cf_access_fn *visit, void *arg);
+
+/* For descriptors: the accesses of the request that "api" and "body" describe, and of `api` on the configs of
+ * "resource". */
+void cf_send_access(json_t *args, cf_access_fn *visit, void *arg);
+void cf_config_access(int api, json_t *args, cf_access_fn *visit, void *arg);
+/* The unexpanded name of the group that a step's arguments mean. */
+const char *cf_group_of(json_t *args);
+
 /* Predicts the accesses of a case. Names are not expanded, and bytes given as hex are not decoded. */
 void cf_case_access(const struct cf_case *cas, cf_access_fn *visit, void *arg);
 
@@ -42,6 +45,8 @@ struct cf_api_set cf_case_step_apis(const struct cf_case *cas);
 /* Kafka's name of the ACL resource type. */
 const char *cf_resource_name(enum cf_resource resource);
 bool cf_api_is_read_only(int api);
+/* Whether it stores or deletes the offsets of a group. */
+bool cf_api_changes_offsets(int api);
 bool cf_has_topic_characters(const char *name);
 bool cf_is_legal_topic_name(const char *name);
 /* The types of config resources are single bits; any other number names nothing. */

@@ -7,7 +7,7 @@ enum { REPEAT_MAX = 500, STEPS_MAX = 5000, DEPTH_MAX = 3 };
 
 struct scope {
 	struct cf_steps *steps;
-	const struct cf_verb *verbs;
+	const struct cf_verb *const *verbs;
 	json_t *vars;
 	uint64_t *random;
 	bool drawn;
@@ -106,7 +106,7 @@ static int add_element(const struct scope *scope, struct kt_obj *obj)
 	return cf_steps_add(scope->steps, scope->verbs, obj, scope->vars, scope->drawn);
 }
 
-int cf_steps_read(struct cf_steps *steps, const struct cf_verb *verbs, struct kt_arr *arr)
+int cf_steps_read(struct cf_steps *steps, const struct cf_verb *const *verbs, struct kt_arr *arr)
 {
 	uint64_t random = 0;
 	const struct scope scope = {.steps = steps, .verbs = verbs, .random = &random};

@@ -53,7 +53,7 @@ static int read_id(struct cf_case *cas, struct kt_obj *obj)
 
 /* What the requirements of a case are looked up in. */
 struct lookup {
-	const struct cf_verb *verbs;
+	const struct cf_verb *const *verbs;
 	const struct cf_register *reg;   /* NULL: they are not */
 	bool foreign;                    /* those that it does not have are left out */
 };
@@ -275,23 +275,25 @@ static int read_case(struct cf_case *cas, struct kt_obj *obj, const struct looku
 	    read_versions(cas, obj) || read_bounces(cas, obj) || read_topics(cas, obj) || read_levels(cas, obj) ||
 	    read_workflow(cas, obj) || read_split(cas, obj))
 		return obj->err->code;
+	cas->family_flags = cf_family_flags_of(cas->id, cas->nrequirements ? cas->requirements[0]->id : NULL);
 	kt_obj_str(obj, "title", &cas->title);
 	kt_obj_str(obj, "note", &cas->note);
 	kt_obj_bool(obj, "lockstep", &cas->lockstep);
 	kt_obj_bool(obj, "exclusive", &cas->exclusive);
 	kt_obj_bool(obj, "quiet", &cas->quiet);
+	kt_obj_bool(obj, "foreignIds", &cas->foreign_ids);
 	kt_obj_bool(obj, "destructive", &cas->destructive);
 	kt_obj_array(obj, "steps", &steps);
 	kt_obj_array(obj, "cleanup", &cleanup);
 	if (cf_steps_read(&cas->steps, lookup->verbs, &steps) || cf_steps_read(&cas->cleanup, lookup->verbs, &cleanup))
 		return obj->err->code;
-	if ((cas->exclusive || cas->quiet || cas->destructive) && cf_steps_have_verb(&cas->steps, "age"))
+	cas->traits = cf_traits_of(cas->topics, &cas->steps);
+	if ((cas->exclusive || cas->quiet || cas->destructive) && cas->traits.ages)
 		return kt_obj_fail(obj, "steps", KT_EUSAGE,
 				   "a case with an `age` step spans the run, so it cannot be exclusive, quiet or "
 				   "destructive");
 	if (steps.n == 0)
 		return kt_obj_fail(obj, "steps", KT_EUSAGE, "a case needs at least one step");
-	cas->traits = cf_traits_of(cas->topics, &cas->steps);
 	return kt_obj_done(obj);
 }
 
@@ -343,7 +345,7 @@ int cf_case_load_foreign(const char *file, const struct cf_suite *suite, struct 
 	return load(file, NULL, &(struct lookup){suite->verbs, &suite->reg, true}, out, err);
 }
 
-int cf_case_parse(const struct cf_verb *verbs, const char *name, const char *text, struct cf_case **out,
+int cf_case_parse(const struct cf_verb *const *verbs, const char *name, const char *text, struct cf_case **out,
 		  struct kt_err *err)
 {
 	return load(name, text, &(struct lookup){.verbs = verbs}, out, err);
@@ -528,7 +530,7 @@ out:
 	return err->code;
 }
 
-int cf_suite_open(struct cf_suite *suite, const struct cf_verb *verbs, const char *data_option, struct kt_err *err)
+int cf_suite_open(struct cf_suite *suite, const struct cf_verb *const *verbs, const char *data_option, struct kt_err *err)
 {
 	char dir[PATH_MAX + 16];
 
@@ -576,5 +578,5 @@ int cf_suite_count_cases(const struct cf_suite *suite, const struct cf_requireme
 
 bool cf_is_sanity(const struct cf_instance *instance)
 {
-	return strcmp(instance->cas->family, "sanity") == 0;
+	return instance->cas->family_flags & CF_FAMILY_BASICS;
 }

@@ -8,6 +8,7 @@
 
 #include "conformance/base/data.h"
 #include "conformance/base/workflow.h"
+#include "conformance/suite/family.h"
 #include "conformance/suite/requirement.h"
 #include "conformance/suite/traits.h"
 
@@ -19,6 +20,7 @@ struct cf_case {
 	char *file;              /* as found; errors and reports show it */
 	const char *id, *title, *note;
 	char family[64];         /* of the id, up to the first dot */
+	unsigned family_flags;   /* enum cf_family_flag; see cf_family_flags_of() */
 	const struct cf_requirement **requirements;
 	size_t nrequirements;
 	bool unregistered;       /* it names others, too, or none */
@@ -41,12 +43,19 @@ struct cf_case {
 	bool quiet;              /* runs alone, because the requests of other cases could hide the bug */
 	bool destructive;        /* leaves the target changed, or can harm it: runs alone, last, and only with
 				    --destructive */
-	bool recorded;           /* made from an incident, so its ids are those of another cluster */
+	bool recorded;           /* made from an incident */
+	bool foreign_ids;        /* its frames have ids of another cluster, which the guard replaces */
 	const struct cf_rule *rule;   /* of a --policy file, if the case was made from one */
 	const char *named_topic; /* a topic of the user that the case may produce to, or NULL */
 	struct cf_steps steps, cleanup;
 	struct cf_traits traits;
 };
+
+/* Whether one of its steps has one of these flags (enum cf_verb_flag). */
+static inline bool cf_case_has(const struct cf_case *cas, unsigned flags)
+{
+	return cas->traits.verb_flags & flags;
+}
 
 struct cf_instance {
 	const struct cf_case *cas;
@@ -55,7 +64,7 @@ struct cf_instance {
 };
 
 struct cf_suite {
-	const struct cf_verb *verbs;
+	const struct cf_verb *const *verbs;
 	struct cf_data data;
 	struct cf_register reg;
 	struct cf_case **cases;
@@ -70,7 +79,7 @@ int cf_case_load(const char *file, const struct cf_suite *suite, struct cf_case 
 /* The same for one that is none of the suite: requirements that the register does not have are left out. */
 int cf_case_load_foreign(const char *file, const struct cf_suite *suite, struct cf_case **out, struct kt_err *err);
 /* One from text, for cases that are made up; it proves no requirement. */
-int cf_case_parse(const struct cf_verb *verbs, const char *name, const char *text, struct cf_case **out,
+int cf_case_parse(const struct cf_verb *const *verbs, const char *name, const char *text, struct cf_case **out,
 		  struct kt_err *err);
 void cf_case_free(struct cf_case *cas);
 
@@ -103,7 +112,7 @@ int cf_case_instances(const struct cf_case *cas, struct cf_instance **v, size_t 
 typedef void cf_complain_fn(void *arg, const struct kt_err *err);
 
 /* Finds the data directory and loads the register. cf_suite_fini() may be called whatever the outcome. */
-int cf_suite_open(struct cf_suite *suite, const struct cf_verb *verbs, const char *data_option, struct kt_err *err);
+int cf_suite_open(struct cf_suite *suite, const struct cf_verb *const *verbs, const char *data_option, struct kt_err *err);
 /* Loads all cases of an open suite; call it once. Returns the first failure. */
 int cf_suite_load_cases(struct cf_suite *suite, cf_complain_fn *complain, void *arg, struct kt_err *err);
 void cf_suite_fini(struct cf_suite *suite);

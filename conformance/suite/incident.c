@@ -246,7 +246,7 @@ static int make_case(const struct cf_incident *incident, json_t *json, struct cf
 	else
 		kt_fail(err, KT_ETYPE, "the incident's \"answer\" must have the members \"api\" and \"version\"");
 	if (err->code == KT_OK)
-		(*out)->recorded = true;
+		(*out)->recorded = (*out)->foreign_ids = true;
 	free(text);
 	json_decref(json);
 	return err->code;
@@ -285,7 +285,7 @@ static int make_cases(struct cf_incident *incident, struct kt_err *err)
 	return err->code;
 }
 
-int cf_incident_load(struct cf_incident *incident, const struct cf_verb *verbs, const char *file, struct kt_err *err)
+int cf_incident_load(struct cf_incident *incident, const struct cf_verb *const *verbs, const char *file, struct kt_err *err)
 {
 	memset(incident, 0, sizeof *incident);
 	incident->verbs = verbs;

@@ -30,7 +30,7 @@ struct cf_incident_note {
 };
 
 struct cf_incident {
-	const struct cf_verb *verbs;
+	const struct cf_verb *const *verbs;
 	struct kt_json doc;
 	const char *id, *title, *text;
 	const char *name, *frame, *topic;   /* NULL = none */
@@ -49,7 +49,7 @@ struct cf_incident {
 };
 
 /* cf_incident_fini() may be called whatever the outcome. */
-int cf_incident_load(struct cf_incident *incident, const struct cf_verb *verbs, const char *file, struct kt_err *err);
+int cf_incident_load(struct cf_incident *incident, const struct cf_verb *const *verbs, const char *file, struct kt_err *err);
 void cf_incident_fini(struct cf_incident *incident);
 
 #endif

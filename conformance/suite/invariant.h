@@ -7,6 +7,7 @@
 
 #include "conformance/base/kind.h"
 #include "conformance/base/protocol.h"
+#include "conformance/suite/family.h"
 #include "conformance/suite/fetches.h"
 
 /* With the name of an API, the id of the row for one whose responses are malformed. */
@@ -14,7 +15,6 @@
 /* The same for an API that ignores validateOnly. */
 #define CF_VALIDATE_ONLY_ID "setup.validate-only."
 
-#define CF_INVARIANTS "invariants"
 #define CF_ADDRESSES_ID CF_INVARIANTS ".addresses"
 /* With the name of an API, the ids of the rows for its effects (run/verdict/effects.h). */
 #define CF_ACCEPTED_ID CF_INVARIANTS ".accepted."

@@ -216,12 +216,12 @@ static void check_requests(struct lint *lint, const struct cf_step *step)
 	size_t i;
 
 	snprintf(path, sizeof path, "%s.%s", step->path, step->verb->name);
-	if (strcmp(step->verb->name, "send") == 0 || strcmp(step->verb->name, "sweep") == 0)
+	if (cf_step_has(step, CF_VERB_TAKES_REQUEST))
 		check_request(lint, step->args, path);
-	if (strcmp(step->verb->name, "race") != 0)
+	if (!cf_step_has(step, CF_VERB_RACES))
 		return;
 	json_array_foreach(json_object_get(step->args, "requests"), i, request) {
-		snprintf(path, sizeof path, "%s.race.requests[%zu]", step->path, i);
+		snprintf(path, sizeof path, "%s.%s.requests[%zu]", step->path, step->verb->name, i);
 		check_request(lint, request, path);
 	}
 }
@@ -237,28 +237,30 @@ static bool is_actor(const struct cf_step *step, const char *text, const char *a
 	return same;
 }
 
-/* Whether a step with this verb starts the actor; for `group`, whether the actor joins. */
-static bool is_started(const struct cf_steps *steps, const char *verb, const char *actor)
+static bool has_step(const struct cf_steps *steps, const char *actor, unsigned flags)
+{
+	for (const struct cf_step *step = steps->v; step < steps->v + steps->n; step++)
+		if (cf_step_has(step, flags) && strcmp(step->actor, actor) == 0)
+			return true;
+	return false;
+}
+
+static bool joins(const struct cf_steps *steps, const char *actor)
 {
 	const char *name;
 	json_t *settings;
 
-	for (const struct cf_step *step = steps->v; step < steps->v + steps->n; step++) {
-		if (strcmp(step->verb->name, verb) != 0)
-			continue;
-		if (strcmp(verb, "group") != 0 && strcmp(step->actor, actor) == 0)
-			return true;
+	for (const struct cf_step *step = steps->v; step < steps->v + steps->n; step++)
 		json_object_foreach(json_object_get(step->args, "join"), name, settings)
 			if (is_actor(step, name, actor))
 				return true;
-	}
 	return false;
 }
 
 static bool has_joined(const struct cf_steps *steps, const struct cf_step *step, json_t *member)
 {
 	json_t *name = member ? cf_expand(member, step->vars, &(struct kt_err){0}) : NULL;
-	bool joined = !json_is_string(name) || is_started(steps, "group", json_string_value(name));
+	bool joined = !json_is_string(name) || joins(steps, json_string_value(name));
 
 	json_decref(name);
 	return joined;
@@ -270,10 +272,8 @@ static bool can_run(const struct cf_steps *steps, const struct cf_step *step)
 	json_t *member;
 	size_t k;
 
-	if (strcmp(step->verb->name, "end") == 0)
-		return is_started(steps, "init", step->actor);
-	if (strcmp(step->verb->name, "retry") == 0)
-		return is_started(steps, "write", step->actor);
+	if (step->verb->follows)
+		return has_step(steps, step->actor, step->verb->follows);
 	for (size_t i = 0; i < sizeof endings / sizeof *endings; i++)
 		json_array_foreach(json_object_get(step->args, endings[i]), k, member)
 			if (!has_joined(steps, step, member))
@@ -334,7 +334,7 @@ static void check_topics(struct lint *lint)
 	const char *topic;
 	json_t *spec;
 
-	if (!cf_steps_have_verb(&cas->steps, "compact"))
+	if (!cas->traits.compacts)
 		return;
 	json_object_foreach(cas->topics, topic, spec)
 		for (size_t i = 0; i < sizeof compaction_configs / sizeof *compaction_configs; i++)
@@ -374,8 +374,7 @@ static void check_requirements(struct lint *lint)
 		const struct cf_requirement *row = &reg->v[i];
 		const struct cf_family *family = &reg->families[row->family];
 
-		/* The cases of this family are made from a --policy file. */
-		if (row->untested || strcmp(family->name, "policy") == 0)
+		if (row->untested || (cf_family_flags(family->name) & CF_FAMILY_POLICY))
 			continue;
 		if (cf_suite_count_cases(lint->suite, row, false) == 0)
 			find(lint, family->doc.name, "no case tests the requirement %s", row->id);

@@ -544,6 +544,8 @@ static void drop_labels(json_t *owner)
 void cf_migrate_case(json_t *cas)
 {
 	drop_labels(cas);
+	if (fnmatch("records.diff-*", cf_text(cas, "id"), 0) == 0 && !json_object_get(cas, "foreignIds"))
+		json_object_set_new(cas, "foreignIds", json_true());
 	if (fnmatch("diff.*", cf_text(cas, "id"), 0) == 0)
 		rename_members(json_object_get(cas, "steps"));
 }

@@ -7,8 +7,6 @@
 #include "conformance/base/member.h"
 #include "lib/text/near.h"
 
-#define SANITY "sanity"
-
 /* ---- reading ---- */
 
 static int read_list(struct cf_mutant_book *book, struct kt_obj *obj, const char *name)
@@ -166,7 +164,7 @@ static size_t check_list(const struct cf_mutant_book *book, const struct cf_muta
 
 bool cf_mutant_wanted(const struct cf_instance *instance)
 {
-	return strcmp(instance->cas->family, SANITY) != 0;
+	return !cf_is_sanity(instance);
 }
 
 bool cf_mutant_kills(const struct cf_mutant_book *book, const struct cf_instance *instance)

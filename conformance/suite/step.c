@@ -211,11 +211,13 @@ static int read_expect(struct cf_step *step, struct kt_obj *obj)
 
 /* ---- steps ---- */
 
-static const struct cf_verb *find_verb(const struct cf_verb *verbs, struct kt_obj *obj)
+static const struct cf_verb *find_verb(const struct cf_verb *const *verbs, struct kt_obj *obj)
 {
 	const struct cf_verb *found = NULL;
 
-	for (const struct cf_verb *verb = verbs; verb->name; verb++) {
+	for (; *verbs; verbs++) {
+		const struct cf_verb *verb = *verbs;
+
 		if (!json_object_get(obj->json, verb->name))
 			continue;
 		if (found) {
@@ -230,7 +232,7 @@ static const struct cf_verb *find_verb(const struct cf_verb *verbs, struct kt_ob
 }
 
 /* Says which member of a step without a verb was meant to be one. */
-static int no_verb(const struct cf_verb *verbs, struct kt_obj *obj)
+static int no_verb(const struct cf_verb *const *verbs, struct kt_obj *obj)
 {
 	char known[400] = "";
 	const char *name;
@@ -240,15 +242,15 @@ static int no_verb(const struct cf_verb *verbs, struct kt_obj *obj)
 		struct kt_near near;
 
 		kt_near_init(&near, name);
-		for (const struct cf_verb *verb = verbs; verb->name; verb++)
-			kt_near_offer(&near, verb->name);
+		for (size_t i = 0; verbs[i]; i++)
+			kt_near_offer(&near, verbs[i]->name);
 		if (near.best)
 			return kt_obj_fail(obj, name, KT_EUNKNOWN,
 					   "unknown verb \"%s\"; did you mean \"%s\"?", name, near.best);
 	}
-	for (const struct cf_verb *verb = verbs; verb->name; verb++) {
-		strncat(known, verb == verbs ? "" : ", ", sizeof known - strlen(known) - 1);
-		strncat(known, verb->name, sizeof known - strlen(known) - 1);
+	for (size_t i = 0; verbs[i]; i++) {
+		strncat(known, i == 0 ? "" : ", ", sizeof known - strlen(known) - 1);
+		strncat(known, verbs[i]->name, sizeof known - strlen(known) - 1);
 	}
 	return kt_obj_fail(obj, NULL, KT_EUSAGE, "the step has no verb (action); add one of these members: %s", known);
 }
@@ -267,7 +269,7 @@ static int read_capture(struct cf_step *step, struct kt_obj *obj)
 	return kt_obj_done(&capture);
 }
 
-static int read_step(struct cf_step *step, const struct cf_verb *verbs, struct kt_obj *obj)
+static int read_step(struct cf_step *step, const struct cf_verb *const *verbs, struct kt_obj *obj)
 {
 	struct kt_obj args;
 
@@ -303,12 +305,13 @@ static int read_step(struct cf_step *step, const struct cf_verb *verbs, struct k
 		return kt_obj_fail(obj, "expect", KT_EUSAGE,
 				   "a step with \"await\": false does not wait for the response; move \"expect\" "
 				   "to the later `receive` step");
-	if (step->verb->need_expect && step->nalternatives == 0 && !json_is_false(json_object_get(step->args, "await")))
+	if (cf_step_has(step, CF_VERB_NEEDS_EXPECT) && step->nalternatives == 0 &&
+	    !json_is_false(json_object_get(step->args, "await")))
 		return kt_obj_fail(obj, NULL, KT_EUSAGE, "\"%s\" needs \"expect\"", step->verb->name);
 	return 0;
 }
 
-int cf_steps_add(struct cf_steps *steps, const struct cf_verb *verbs, struct kt_obj *obj, json_t *vars, bool drawn)
+int cf_steps_add(struct cf_steps *steps, const struct cf_verb *const *verbs, struct kt_obj *obj, json_t *vars, bool drawn)
 {
 	struct cf_step *step;
 

@@ -44,15 +44,27 @@ struct cf_step {
 	char path[40];           /* "$.steps[2]" */
 };
 
+/* The flags of its verb, with those that follow from its arguments. */
+static inline unsigned cf_step_flags(const struct cf_step *step)
+{
+	return step->verb->flags | (step->verb->more_flags ? step->verb->more_flags(step->args) : 0);
+}
+
+/* Whether it has one of these flags. A NULL step has none. */
+static inline bool cf_step_has(const struct cf_step *step, unsigned flags)
+{
+	return step && (cf_step_flags(step) & flags);
+}
+
 struct cf_steps {
 	struct cf_step *v;
 	size_t n, cap;
 };
 
 /* Appends one step. vars may be NULL. */
-int cf_steps_add(struct cf_steps *steps, const struct cf_verb *verbs, struct kt_obj *obj, json_t *vars, bool drawn);
+int cf_steps_add(struct cf_steps *steps, const struct cf_verb *const *verbs, struct kt_obj *obj, json_t *vars, bool drawn);
 /* Reads all elements of arr. Blocks are unrolled (block.c). */
-int cf_steps_read(struct cf_steps *steps, const struct cf_verb *verbs, struct kt_arr *arr);
+int cf_steps_read(struct cf_steps *steps, const struct cf_verb *const *verbs, struct kt_arr *arr);
 void cf_steps_fini(struct cf_steps *steps);
 /* Reads the optional member "consequence" of a case or a step. */
 int cf_consequence_read(struct kt_obj *obj, enum cf_kind *kind);

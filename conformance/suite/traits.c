@@ -1,6 +1,5 @@
 #include "conformance/suite/traits.h"
 
-#include <fnmatch.h>
 #include <string.h>
 
 #include "conformance/base/difference.h"
@@ -37,81 +36,52 @@ static void add_configs(json_t *names, json_t *json)
 	}
 }
 
-bool cf_steps_fill_grid(const struct cf_steps *steps)
+int cf_step_api(const struct cf_step *step)
 {
-	return cf_steps_have_verb(steps, "batchRules") || cf_steps_have_verb(steps, "configRules") ||
-	       cf_steps_have_verb(steps, "requestRules");
+	return step->verb->flags & CF_VERB_HAS_API ? step->verb->api : kw_api_key(cf_text(step->args, "api"));
 }
 
-bool cf_control_writes(json_t *args)
+bool cf_step_sends_one_request(const struct cf_step *step)
 {
-	return json_object_get(args, "method") && strcmp(cf_text(args, "method"), "GET") != 0;
-}
-
-static bool controls_broker(const struct cf_step *step)
-{
-	return strcmp(step->verb->name, "control") == 0 && cf_control_writes(step->args);
-}
-
-static bool restarts_node(const struct cf_step *step)
-{
-	return strcmp(step->verb->name, "restart") == 0 ||
-	       (controls_broker(step) && fnmatch("/v1/nodes/*start", cf_text(step->args, "path"), 0) == 0);
-}
-
-bool cf_step_hides_changes(const struct cf_step *step)
-{
-	static const char *const verbs[] = {"age", "bounce", "client", "restart", NULL};
-
-	return cf_has_text(verbs, step->verb->name) || controls_broker(step);
+	return cf_step_has(step, CF_VERB_TAKES_REQUEST) && !cf_step_has(step, CF_VERB_JUDGES_REJECTIONS);
 }
 
 bool cf_step_removes_records(const struct cf_step *step)
 {
-	static const char *const verbs[] = {"trim", "compact", "deleteTopic", "restart", NULL};
-	int api = kw_api_key(cf_text(step->args, "api"));
+	int api = cf_step_api(step);
 
-	return cf_has_text(verbs, step->verb->name) || controls_broker(step) || api == KW_API_DeleteRecords ||
-	       api == KW_API_DeleteTopics;
+	return cf_step_has(step, CF_VERB_REMOVES_RECORDS) || api == KW_API_DeleteRecords || api == KW_API_DeleteTopics;
+}
+
+static enum cf_case_event event_of_api(int api)
+{
+	switch (api) {
+	case KW_API_DeleteRecords:
+		return CF_EVENT_TRIM;
+	case KW_API_CreatePartitions:
+		return CF_EVENT_GROWTH;
+	case KW_API_DeleteTopics:
+		return CF_EVENT_DELETION;
+	case KW_API_IncrementalAlterConfigs:
+		return CF_EVENT_CONFIG;
+	case KW_API_TxnOffsetCommit:
+		return CF_EVENT_TRANSACTIONAL_COMMIT;
+	default:
+		return CF_NO_EVENT;
+	}
 }
 
 enum cf_case_event cf_step_event(const struct cf_step *step)
 {
-	static const struct {
-		const char *verb, *api;
-		enum cf_case_event event;
-	} causes[] = {
-		{"bounce", NULL, CF_EVENT_RESTART},
-		{"restart", NULL, CF_EVENT_RESTART},
-		{"age", NULL, CF_EVENT_AGE},
-		{"compact", NULL, CF_EVENT_COMPACTION},
-		{"trim", "DeleteRecords", CF_EVENT_TRIM},
-		{"growTopic", "CreatePartitions", CF_EVENT_GROWTH},
-		{"deleteTopic", "DeleteTopics", CF_EVENT_DELETION},
-		{"alter", "IncrementalAlterConfigs", CF_EVENT_CONFIG},
-		{"move", NULL, CF_EVENT_MOVE},
-		{"", "TxnOffsetCommit", CF_EVENT_TRANSACTIONAL_COMMIT},
-	};
+	const struct cf_verb *verb = step->verb;
 	const char *error = step->nalternatives ? json_string_value(step->alternatives->error) : NULL;
 	int code = 0;
 
 	if (error && kw_error_code(error, &code) == 0 && code)
-		return cf_is_denial(code) && strcmp(step->verb->name, "fetch") != 0 ? CF_EVENT_DENIAL : CF_NO_EVENT;
-	if (strcmp(step->verb->name, "commit") == 0 && cf_flag(step->args, "transactional"))
-		return CF_EVENT_TRANSACTIONAL_COMMIT;
-	for (size_t i = 0; i < sizeof causes / sizeof *causes; i++)
-		if (strcmp(step->verb->name, causes[i].verb) == 0 ||
-		    (causes[i].api && strcmp(cf_text(step->args, "api"), causes[i].api) == 0))
-			return causes[i].event;
-	return CF_NO_EVENT;
-}
-
-bool cf_steps_have_verb(const struct cf_steps *steps, const char *verb)
-{
-	for (size_t i = 0; i < steps->n; i++)
-		if (strcmp(steps->v[i].verb->name, verb) == 0)
-			return true;
-	return false;
+		return cf_is_denial(code) && cf_verb_api(verb) != KW_API_Fetch ? CF_EVENT_DENIAL : CF_NO_EVENT;
+	if (verb->event && (!verb->event_arg || cf_flag(step->args, verb->event_arg)))
+		return verb->event;
+	return event_of_api(cf_step_api(step));
 }
 
 bool cf_step_expects(const struct cf_step *step, const char *word)
@@ -130,7 +100,7 @@ bool cf_step_expects_success(const struct cf_step *step)
 		if (!error || strcmp(error, "NONE") != 0)
 			return false;
 	}
-	return step->nalternatives > 0 || strcmp(step->verb->name, "observing") == 0;
+	return step->nalternatives > 0;
 }
 
 struct cf_traits cf_traits_of(json_t *topics, const struct cf_steps *steps)
@@ -147,8 +117,9 @@ struct cf_traits cf_traits_of(json_t *topics, const struct cf_steps *steps)
 		traits.sets_timestamps |= cf_mentions(step->args, "baseTimestamp");
 		traits.shifts_timestamps |= cf_mentions(step->args, "timeShiftMs");
 		traits.removes_records |= cf_step_removes_records(step);
-		traits.restarts_node |= restarts_node(step);
-		traits.observes_broker |= strncmp(step->verb->name, "observed", strlen("observed")) == 0;
+		traits.verb_flags |= cf_step_flags(step);
+		traits.ages |= step->verb->event == CF_EVENT_AGE;
+		traits.compacts |= step->verb->event == CF_EVENT_COMPACTION;
 		traits.places_replicas |= cf_mentions(step->args, "assignments") &&
 					  cf_mentions(step->args, "$otherBroker") && step->nalternatives > 0 &&
 					  cf_mentions(step->alternatives[0].json, "NONE");

@@ -7,11 +7,12 @@
 #include "conformance/suite/step.h"
 
 struct cf_traits {
+	unsigned verb_flags;	/* of all its steps, without the clean-up */
 	bool sets_timestamps;	/* of records, which a cluster's retention may then delete */
 	bool shifts_timestamps; /* so that the state of its producers may expire at once */
 	bool removes_records;	/* so that a log can shrink while a step waits */
-	bool restarts_node;	/* by `restart` or the control API; `bounce` has a turn of its own */
-	bool observes_broker;	/* it reads the observation channel of the tested broker */
+	bool ages;		/* it waits until the other cases have run */
+	bool compacts;		/* it waits for log compaction */
 	bool checks_replicas;	/* so that its replication factors cannot be adapted */
 	bool places_replicas;	/* on another broker, by a manual assignment that must take effect */
 	json_t *configs;	/* owned; the names of the configs that it sets or deletes, as keys */
@@ -25,13 +26,10 @@ static inline bool cf_traits_set_config(const struct cf_traits *traits, const ch
 	return json_object_get(traits->configs, name) != NULL;
 }
 
-bool cf_steps_have_verb(const struct cf_steps *steps, const char *verb);
-/* Whether one of them tries a grid of rules by paths. */
-bool cf_steps_fill_grid(const struct cf_steps *steps);
-/* Whether a `control` step with these arguments does more than read. */
-bool cf_control_writes(json_t *args);
-/* Whether the step changes the broker by other means than the case's own requests. */
-bool cf_step_hides_changes(const struct cf_step *step);
+/* The API that its verb or its arguments name, or -1. */
+int cf_step_api(const struct cf_step *step);
+/* Whether it sends the request that its arguments describe, and no variations of it. */
+bool cf_step_sends_one_request(const struct cf_step *step);
 bool cf_step_removes_records(const struct cf_step *step);
 /* The event that the step brings about, if any. */
 enum cf_case_event cf_step_event(const struct cf_step *step);

@@ -1,12 +1,15 @@
-/* What a step of a case can do: one row per verb, each in a file of verbs/. */
+/* What a step of a case can do. Each verb's file defines one descriptor, and other code decides from that. */
 #ifndef KASSAY_CONFORMANCE_VERB_H
 #define KASSAY_CONFORMANCE_VERB_H
 
+#include "conformance/base/event.h"
 #include "conformance/base/kind.h"
 #include "conformance/base/obstacle.h"
 #include "lib/text/json.h"
 
 struct cf_run;
+struct cf_session;
+struct cf_undo;
 
 enum cf_arg_type {
 	CF_ARG_STR, CF_ARG_INT, CF_ARG_BOOL, CF_ARG_OBJECT, CF_ARG_ARRAY, CF_ARG_EDITS, CF_ARG_PATH, CF_ARG_VERSION,
@@ -81,14 +84,97 @@ static inline void cf_outcome_fini(struct cf_outcome *out)
  * read. */
 typedef int cf_verb_fn(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err);
 
-struct cf_verb {
-	const char *name;
-	const struct cf_arg *args;     /* ends with a NULL name */
-	cf_verb_fn *run;
-	bool need_expect;              /* a step without expectation asks nothing */
-	const char *help;
-	bool judges_denials;           /* a denial is among its results, and no obstacle */
+/* The same with a smaller scope. */
+typedef int cf_session_verb_fn(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err);
+typedef int cf_undo_verb_fn(struct cf_undo *undo, json_t *args, struct cf_outcome *out, struct kt_err *err);
+
+enum cf_verb_flag {
+	/* How its steps are judged. */
+	CF_VERB_NEEDS_EXPECT = 1 << 0,        /* a step without an expectation checks nothing */
+	CF_VERB_JUDGES_DENIALS = 1 << 1,      /* a denial is among its results, and no obstacle */
+	CF_VERB_JUDGES_REJECTIONS = 1 << 2,   /* it sends many requests, and judges each rejection itself */
+	CF_VERB_FILLS_GRID = 1 << 3,          /* it tries a grid of rules by paths */
+	CF_VERB_COMPARES_RECORDS = 1 << 4,    /* it consumes, and compares each record with the produced one */
+	CF_VERB_AWAITS_RECORDS = 1 << 5,      /* it can only wait for records, so a stall may be a timeout */
+
+	/* What it sends. */
+	CF_VERB_HAS_API = 1 << 6,             /* its subject comes from the responses to the descriptor's `api` */
+	CF_VERB_TAKES_REQUEST = 1 << 7,       /* its arguments "api" and "body" describe a request */
+	CF_VERB_RACES = 1 << 8,               /* it sends its argument "requests" concurrently */
+	CF_VERB_GENERATES_REQUESTS = 1 << 9,  /* nobody has reviewed them, so the guard always checks them */
+	CF_VERB_TRIES_CONFIGS = 1 << 10,      /* many of them, in turn */
+	CF_VERB_TRIES_SHARED_CONFIGS = 1 << 11,   /* without --cluster-wide, it only lists their rules */
+	CF_VERB_LOADS_BROKER = 1 << 12,       /* so heavily that a shared cluster needs --cluster-wide */
+	CF_VERB_RUNS_CLIENT = 1 << 13,        /* a real one, whose report is the subject */
+	CF_VERB_USES_UNPRIVILEGED = 1 << 14,  /* the second principal, also in a step without `as` */
+
+	/* What it reads. */
+	CF_VERB_READS_LOG = 1 << 15,          /* once, so it may see only the replicated prefix */
+	CF_VERB_READS_HISTORY = 1 << 16,      /* it checks the records or offsets that earlier steps have stored */
+	CF_VERB_OBSERVES = 1 << 17,           /* it reads the observation channel of the tested broker */
+	CF_VERB_NEEDS_OBSERVER = 1 << 18,     /* a control of an observer's case leaves its steps out */
+
+	/* What it changes. */
+	CF_VERB_STARTS_PRODUCER = 1 << 19,
+	CF_VERB_WRITES_RECORDS = 1 << 20,     /* generated ones, which include the unusual records of the basics */
+	CF_VERB_REMOVES_RECORDS = 1 << 21,
+	CF_VERB_HIDES_CHANGES = 1 << 22,      /* it changes the broker by other means than the case's own requests */
+	CF_VERB_RESTARTS_NODE = 1 << 23,      /* for its case alone */
+	CF_VERB_BOUNCES = 1 << 24,            /* it shares a restart with other cases, and compares the logs */
+	CF_VERB_WAITS = 1 << 25,              /* it lets time pass: its argument "ms", if it has one */
+	CF_VERB_ABANDONS_MEMBER = 1 << 26,    /* whose session must then expire */
 };
+
+/* The members that an expectation may name. */
+struct cf_verb_subject {
+	enum { CF_OWN_SUBJECT, CF_RESPONSE, CF_RESPONSES } origin;   /* the last: to its argument "requests" */
+	const char *members;    /* in the form of struct cf_spelling; beyond those of a response's schema */
+	const char *argument;   /* that the step must have, or NULL */
+};
+
+struct cf_access;
+typedef void cf_access_fn(void *arg, const struct cf_access *access);
+/* Visits the accesses of a step with these arguments. */
+typedef void cf_step_access_fn(json_t *args, cf_access_fn *visit, void *arg);
+
+/* The lists of a descriptor. */
+#define CF_SUBJECTS(...) ((const struct cf_verb_subject[]){__VA_ARGS__, {0}})
+#define CF_ACCESSES(...) ((const struct cf_access[]){__VA_ARGS__, {0}})
+
+struct cf_verb {
+	const char *name, *help;
+	const struct cf_arg *args;     /* ends with a NULL name */
+
+	/* Exactly one is set. Its first parameter is all that the verb may change: a session has the connections and
+	 * names, an undo also the changes to the cluster, and a run also the ledgers and the history of the actors. */
+	cf_session_verb_fn *with_session;
+	cf_undo_verb_fn *with_undo;
+	cf_verb_fn *with_run;
+
+	unsigned flags;                         /* enum cf_verb_flag */
+	unsigned (*more_flags)(json_t *args);   /* those that depend on a step's arguments; or NULL */
+	unsigned follows;                       /* a drawn step needs a step of its actor with this flag; or 0 */
+	int api;                                /* with CF_VERB_HAS_API */
+	enum cf_case_event event;               /* that its steps bring about */
+	const char *event_arg;                  /* only if this argument is true; or NULL */
+	const char *workflow;                   /* that is to blame for a failure that names no API; or NULL */
+
+	/* The first that fits applies. Without one, the subject is a part of a response. */
+	const struct cf_verb_subject *subjects;
+	/* Returns the phrase for a wrong value in `field` of the subject, if no response has it. May be NULL. */
+	const char *(*symptom)(const char *field, json_t *subject);
+
+	/* Each may be NULL. */
+	const struct cf_access *accesses;       /* `name` is the path of the argument that names the resource */
+	cf_step_access_fn *more_accesses;       /* those that depend on other arguments, too */
+	cf_step_access_fn *control_accesses;    /* through the fakebroker's control API; the arguments are expanded */
+};
+
+/* The API of the verb's subject, or -1 if it has no fixed one. */
+static inline int cf_verb_api(const struct cf_verb *verb)
+{
+	return verb->flags & CF_VERB_HAS_API ? verb->api : -1;
+}
 
 /* Are all members known, those that are needed there, and of the right type? A string that is a variable passes for any
  * type unless expanded is set. obj is the verb's object. */

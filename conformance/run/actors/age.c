@@ -9,7 +9,7 @@
 /* Brokers seal segments and run periodic tasks about once a minute. A fakebroker does neither unless it is told to. */
 enum { AGED_MS = 75000, FAKEBROKER_AGED_MS = 3000, POLL_MS = 50 };
 
-const struct cf_arg cf_args_age[] = {{0}};
+static const struct cf_arg age_args[] = {{0}};
 
 static _Thread_local struct cf_gate *current_gate;
 
@@ -37,7 +37,7 @@ static bool is_at_closed_gate(void)
 	return current_gate && !current_gate->is_open;
 }
 
-int cf_verb_age(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_age(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	int64_t until = kc_now_ms() + aged_ms(run->target);
 	bool skips_aging = current_gate && current_gate->skips_aging;
@@ -60,3 +60,13 @@ int cf_verb_age(struct cf_run *run, json_t *args, struct cf_outcome *out, struct
 	out->fate = CF_NO_CONNECTION;
 	return 0;
 }
+
+const struct cf_verb cf_age_verb = {
+	.name = "age",
+	.help = "waits until the other cases have run and the case's data is old",
+	.args = age_args,
+	.with_run = verb_age,
+	.flags = CF_VERB_HIDES_CHANGES | CF_VERB_WAITS,
+	.event = CF_EVENT_AGE,
+	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT, CF_CALL_MEMBERS, NULL}),
+};

@@ -20,7 +20,7 @@ enum { CLEAN_STOP_EVERY = 3 };
 /* Most brokers stop within milliseconds. For one that takes seconds, the producer slows down to keep the log short. */
 enum { FAST_WINDOWS = 200, SLOW_PAUSE_MS = 10 };
 
-const struct cf_arg cf_args_bounce[] = {
+static const struct cf_arg bounce_args[] = {
 	{"topic", CF_ARG_STR, false, "a topic to which the actor keeps producing while the broker stops"},
 	{"commitLeaderless", CF_ARG_STR, false,
 	 "the actor commits its transaction while partition 0 of this topic has no leader"},
@@ -167,7 +167,7 @@ static void check_state(struct cf_call *call, json_t *before, bool kill, bool ha
 	json_decref(after);
 }
 
-int cf_verb_bounce(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_bounce(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	enum cf_bounce bounce = cf_instance_bounce(run->instance);
 	struct cf_stream stream = {0};
@@ -192,3 +192,15 @@ int cf_verb_bounce(struct cf_run *run, json_t *args, struct cf_outcome *out, str
 	json_decref(before);
 	return cf_call_end(&call, json_object());
 }
+
+const struct cf_verb cf_bounce_verb = {
+	.name = "bounce",
+	.help = "restarts the broker and checks that the topics of the case are as before",
+	.args = bounce_args,
+	.with_run = verb_bounce,
+	.flags = CF_VERB_HIDES_CHANGES | CF_VERB_BOUNCES,
+	.event = CF_EVENT_RESTART,
+	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT, CF_CALL_MEMBERS, NULL}),
+	.accesses = CF_ACCESSES({KW_API_Produce, CF_TOPIC, "topic", "Write", true},
+				{KW_API_ElectLeaders, CF_CLUSTER, "newEpoch", "Alter", false}),
+};

@@ -14,7 +14,7 @@
 #include "conformance/target/new_topic.h"
 #include "conformance/target/resend.h"
 
-const struct cf_arg cf_args_everyConfig[] = {
+static const struct cf_arg every_config_args[] = {
 	{"resource", CF_ARG_STR, true,
 	 "\"topic:NAME\", \"group:ID\", or \"broker:\", whose changes are only validated. CreateTopics appends numbers "
 	 "to the name"},
@@ -537,7 +537,7 @@ static int read_args(struct sweep *sweep, json_t *args, struct kt_err *err)
 	return 0;
 }
 
-int cf_verb_every_config(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_every_config(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	struct sweep sweep = {.problems.name_member = "config"};
 
@@ -573,3 +573,26 @@ int cf_verb_every_config(struct cf_run *run, json_t *args, struct cf_outcome *ou
 	json_decref(configs);
 	return cf_problems_end_call(&sweep.problems, &sweep.call, subject);
 }
+
+/* It only validates broker configs, but a broker that ignores validateOnly would apply dozens of them. */
+static void every_config_accesses(json_t *args, cf_access_fn *visit, void *arg)
+{
+	if (kw_api_key(cf_text(args, "api")) == KW_API_CreateTopics) {
+		visit(arg, &(struct cf_access){KW_API_CreateTopics, CF_TOPIC, "$run", "Create", true});
+		visit(arg, &(struct cf_access){KW_API_DeleteTopics, CF_TOPIC, "$run", "Delete", true});
+	} else {
+		cf_config_access(KW_API_IncrementalAlterConfigs, args, visit, arg);
+	}
+	cf_config_access(KW_API_DescribeConfigs, args, visit, arg);
+}
+
+const struct cf_verb cf_every_config_verb = {
+	.name = "everyConfig",
+	.help = "tries legal or illegal values of each standard config",
+	.args = every_config_args,
+	.with_run = verb_every_config,
+	.flags = CF_VERB_JUDGES_REJECTIONS | CF_VERB_TRIES_CONFIGS,
+	.subjects = CF_SUBJECTS(
+		{CF_OWN_SUBJECT, CF_CALL_MEMBERS "configs tolerated wrong(?) wrongKinds(?) lastRejection(?)", NULL}),
+	.more_accesses = every_config_accesses,
+};

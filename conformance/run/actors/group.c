@@ -31,7 +31,7 @@ static const char *const stages[] = {[CF_UNTIL_STABLE] = "stable",
 				     [CF_UNTIL_REVOKING] = "revoking",
 				     NULL};
 
-const struct cf_arg cf_args_group[] = {
+static const struct cf_arg group_args[] = {
 	{"group", CF_ARG_STR, false, "group id (default: $run)"},
 	{"join", CF_ARG_OBJECT, false,
 	 "clients that join, each with its topics and settings; for a current member, its new subscription"},
@@ -513,7 +513,7 @@ static json_int_t count_revoked(const struct cf_group *group, const struct cf_pa
 	return count;
 }
 
-int cf_verb_group(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_group(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	struct cf_call call;
 	struct cf_group group = {.call = &call, .id = cf_text(args, "group")};
@@ -553,3 +553,27 @@ int cf_verb_group(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 	json_decref(group.log);
 	return cf_call_end(&call, subject);
 }
+
+static unsigned group_flags(json_t *args)
+{
+	return json_object_get(args, "kill") || json_object_get(args, "close") ? CF_VERB_ABANDONS_MEMBER : 0;
+}
+
+static void group_accesses(json_t *args, cf_access_fn *visit, void *arg)
+{
+	visit(arg, &(struct cf_access){KW_API_JoinGroup, CF_GROUP, cf_group_of(args), "Read", true});
+}
+
+const struct cf_verb cf_group_verb = {
+	.name = "group",
+	.help = "adds or removes group members and waits for the rebalance",
+	.args = group_args,
+	.with_run = verb_group,
+	.more_flags = group_flags,
+	.subjects = CF_SUBJECTS(
+		{CF_OWN_SUBJECT,
+		 CF_CALL_MEMBERS
+		 "rebalanced revoked leader log(?) members(*(memberId generation owns metadata assignment))",
+		 NULL}),
+	.more_accesses = group_accesses,
+};

@@ -8,7 +8,7 @@
 /* With fewer replicas, acks=all could fail on the usual min.insync.replicas. */
 enum { FEWEST_REPLICAS = 2 };
 
-const struct cf_arg cf_args_move[] = {
+static const struct cf_arg move_args[] = {
 	{"topic", CF_ARG_STR, true, "name of the topic"},
 	{"partition", CF_ARG_INT, false, "partition index (default: 0)"},
 	{0},
@@ -61,7 +61,7 @@ static bool is_refusal(int error)
 	       error == KW_ERR_POLICY_VIOLATION || error == KW_ERR_INVALID_REPLICA_ASSIGNMENT;
 }
 
-int cf_verb_move(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_move(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	json_t *brokers, *partition, *replicas;
 	struct cf_call call;
@@ -90,3 +90,14 @@ int cf_verb_move(struct cf_run *run, json_t *args, struct cf_outcome *out, struc
 	json_decref(replicas);
 	return cf_call_end(&call, json_object());
 }
+
+const struct cf_verb cf_move_verb = {
+	.name = "move",
+	.help = "reassigns a partition, so that another broker leads it",
+	.args = move_args,
+	.with_run = verb_move,
+	.event = CF_EVENT_MOVE,
+	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT, CF_CALL_MEMBERS, NULL}),
+	.accesses = CF_ACCESSES({KW_API_AlterPartitionReassignments, CF_TOPIC, "topic", "Describe", true},
+				{KW_API_AlterPartitionReassignments, CF_CLUSTER, "", "Alter", false}),
+};

@@ -13,7 +13,7 @@ enum { WITH_ALL_TOPICS = 2, WITH_REQUIRE_STABLE = 7, WITH_MEMBER_EPOCH = 9 };
 /* The first versions of OffsetCommit and TxnOffsetCommit that carry a leader epoch. */
 enum { COMMIT_WITH_EPOCH = 6, TXN_COMMIT_WITH_EPOCH = 2 };
 
-const struct cf_arg cf_args_commit[] = {
+static const struct cf_arg commit_args[] = {
 	{"offsets", CF_ARG_ARRAY, true,
 	 "offsets to commit, each {\"topic\", \"partition\", \"offset\", \"metadata\", \"leaderEpoch\"}"},
 	{"group", CF_ARG_STR, false, "group id (default: $run)"},
@@ -24,7 +24,7 @@ const struct cf_arg cf_args_commit[] = {
 	{0},
 };
 
-const struct cf_arg cf_args_committed[] = {
+static const struct cf_arg committed_args[] = {
 	{"topic", CF_ARG_ANY, true, "topic name, or an array of all topics that may have committed offsets"},
 	{"group", CF_ARG_STR, false, "group id (default: $run)"},
 	{"pending", CF_ARG_BOOL, false, "true: do not wait for open transactions"},
@@ -100,7 +100,7 @@ static void commit(struct cf_call *call, const struct cf_member *member)
 		remember(call, api == KW_API_TxnOffsetCommit);
 }
 
-int cf_verb_commit(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_commit(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	const struct cf_actor *member;
 	struct cf_call call;
@@ -335,7 +335,7 @@ static bool is_as_expected(const struct cf_run *run, json_t *offsets)
 	return fits;
 }
 
-int cf_verb_committed(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_committed(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	struct cf_call call;
 	struct reading reading = {.call = &call, .stable = !cf_flag(args, "pending")};
@@ -352,3 +352,31 @@ int cf_verb_committed(struct cf_run *run, json_t *args, struct cf_outcome *out, 
 		cross_check(&reading, offsets, oldest, newest);
 	return cf_call_end(&call, json_pack("{s:o}", "offsets", offsets));
 }
+
+static void commit_accesses(json_t *args, cf_access_fn *visit, void *arg)
+{
+	visit(arg, &(struct cf_access){KW_API_OffsetCommit, CF_GROUP, cf_group_of(args), "Read", true});
+}
+
+const struct cf_verb cf_commit_verb = {
+	.name = "commit",
+	.help = "commits a consumer group's offsets",
+	.args = commit_args,
+	.with_run = verb_commit,
+	.event = CF_EVENT_TRANSACTIONAL_COMMIT,
+	.event_arg = "transactional",
+	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT, CF_CALL_MEMBERS, NULL}),
+	.accesses = CF_ACCESSES({KW_API_OffsetCommit, CF_TOPIC, "offsets.topic", "Read", false}),
+	.more_accesses = commit_accesses,
+};
+
+const struct cf_verb cf_committed_verb = {
+	.name = "committed",
+	.help = "reads a group's offsets with every supported form of OffsetFetch",
+	.args = committed_args,
+	.with_run = verb_committed,
+	.flags = CF_VERB_HAS_API | CF_VERB_READS_HISTORY,
+	.api = KW_API_OffsetFetch,
+	.subjects = CF_SUBJECTS(
+		{CF_OWN_SUBJECT, CF_CALL_MEMBERS "offsets(topic partition offset metadata leaderEpoch)", NULL}),
+};

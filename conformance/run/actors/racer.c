@@ -23,7 +23,7 @@
 enum { EARLIEST, LATEST, STABLE, BY_TIME, FETCHED, FETCHED_STABLE, COMMITTED, NREADS };
 enum { ROUNDS_PER_REQUEST = 8, ROUND_PAUSE_MS = 2, MAX_FETCHES = 64, FETCH_BYTES = 1 << 20, MAX_PAIRS = 8 };
 
-const struct cf_arg cf_args_readAlong[] = {
+static const struct cf_arg read_along_args[] = {
 	{"topic", CF_ARG_STR, true, "the topic whose partition 0 is read"},
 	{"group", CF_ARG_STR, false, "also read this group's committed offset, which must only grow"},
 	{"latest", CF_ARG_BOOL, false,
@@ -229,7 +229,7 @@ static void racer_free(struct cf_racer *hooks)
 	free(racer);
 }
 
-int cf_verb_read_along(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_read_along(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	struct cf_call call;
 	struct racer *racer;
@@ -252,3 +252,12 @@ int cf_verb_read_along(struct cf_run *run, json_t *args, struct cf_outcome *out,
 	run->history->racer = &racer->hooks;
 	return cf_call_end(&call, json_object());
 }
+
+const struct cf_verb cf_read_along_verb = {
+	.name = "readAlong",
+	.help = "reads a partition while later steps' requests are in flight",
+	.args = read_along_args,
+	.with_run = verb_read_along,
+	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT, CF_CALL_MEMBERS, NULL}),
+	.accesses = CF_ACCESSES({KW_API_Fetch, CF_TOPIC, "topic", "Read", false}),
+};

@@ -11,7 +11,7 @@
 
 enum { TURNS_PER_PARTITION = 3, MAX_WAIT_MS = 50, MAX_BYTES = 50 << 20, PARTITION_MAX_BYTES = 1 << 20 };
 
-const struct cf_arg cf_args_read[] = {
+static const struct cf_arg read_args[] = {
 	{"topic", CF_ARG_ANY, true, "topic name, or an array of topic names"},
 	{"partitions", CF_ARG_ARRAY, false, "partitions to read (default: all)"},
 	{"from", CF_ARG_INT, false,
@@ -401,7 +401,7 @@ static struct cf_partitions partitions_to_read(struct cf_call *call)
 	return listed.n > 0 || !cf_call_ok(call) ? listed : cf_call_step_partitions(call);
 }
 
-int cf_verb_read(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_read(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	struct cf_call call;
 	struct reader r = {.call = &call, .max_wait_ms = MAX_WAIT_MS};
@@ -426,3 +426,13 @@ int cf_verb_read(struct cf_run *run, json_t *args, struct cf_outcome *out, struc
 	return cf_call_end(&call, json_pack("{s:I, s:I, s:o*}", "records", r.records, "fetches", r.fetches,
 					    "markerSkipped", r.is_marker_skipped ? json_true() : NULL));
 }
+
+const struct cf_verb cf_read_verb = {
+	.name = "read",
+	.help = "consumes to the log end and compares with the produced records",
+	.args = read_args,
+	.with_run = verb_read,
+	.flags = CF_VERB_COMPARES_RECORDS | CF_VERB_READS_HISTORY,
+	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT, CF_CALL_MEMBERS "records fetches markerSkipped", NULL}),
+	.accesses = CF_ACCESSES({KW_API_Fetch, CF_TOPIC, "topic", "Read", false}),
+};

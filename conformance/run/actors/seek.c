@@ -6,7 +6,7 @@
 
 enum { SAMPLES = 24 };
 
-const struct cf_arg cf_args_seek[] = {
+static const struct cf_arg seek_args[] = {
 	{"topic", CF_ARG_ANY, true, "topic name, or an array of topic names"},
 	{"partitions", CF_ARG_ARRAY, false, "partitions to look up (default: all)"},
 	{"start", CF_ARG_INT, false, "expected log start offset (default: the result of the last `trim` step)"},
@@ -150,7 +150,7 @@ static void seek_on_leader(struct cf_call *call, struct cf_partitions partitions
 }
 
 /* Many cases of other workflows look up offsets on the side. */
-int cf_verb_seek(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_seek(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	const struct cf_workflow *workflow = run->instance->cas->workflow;
 	bool is_side = workflow && workflow != cf_workflow_find("seek");
@@ -161,3 +161,13 @@ int cf_verb_seek(struct cf_run *run, json_t *args, struct cf_outcome *out, struc
 	out->is_side_check = is_side && (out->kind == CF_KIND_TIME_LOOKUP || out->kind == CF_KIND_OFFSET_LOOKUP);
 	return err->code;
 }
+
+const struct cf_verb cf_seek_verb = {
+	.name = "seek",
+	.help = "checks ListOffsets against the produced records",
+	.args = seek_args,
+	.with_run = verb_seek,
+	.flags = CF_VERB_READS_HISTORY,
+	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT, CF_CALL_MEMBERS, NULL}),
+	.accesses = CF_ACCESSES({KW_API_ListOffsets, CF_TOPIC, "topic", "Describe", false}),
+};

@@ -11,7 +11,7 @@ enum { WAIT_MS = 50, MAX_RECORDS = 500, MAX_BYTES = 52428800 };
 
 #define ACK_HELP "\"accept\", \"release\", \"reject\" or \"renew\", or an array of these for the records in turn"
 
-const struct cf_arg cf_args_shareFetch[] = {
+static const struct cf_arg share_fetch_args[] = {
 	{"ack", CF_ARG_ANY, false, "acknowledge with each following fetch: " ACK_HELP},
 	{"records", CF_ARG_INT, false, "stop after at least this many records (default: all that are available)"},
 	{"maxRecords", CF_ARG_INT, false, "of each request (default: 500)"},
@@ -24,13 +24,13 @@ const struct cf_arg cf_args_shareFetch[] = {
 	{0},
 };
 
-const struct cf_arg cf_args_shareAck[] = {
+static const struct cf_arg share_ack_args[] = {
 	{"ack", CF_ARG_ANY, true, ACK_HELP},
 	{"inFetch", CF_ARG_BOOL, false, "true: in a ShareFetch that asks for no records"},
 	{0},
 };
 
-const struct cf_arg cf_args_shareClose[] = {
+static const struct cf_arg share_close_args[] = {
 	{"ack", CF_ARG_ANY, false, "acknowledge in the last request: " ACK_HELP},
 	{"kill", CF_ARG_BOOL, false, "true: only close the connections"},
 	{"expired", CF_ARG_BOOL, false, "true: after kill, wait until the other members have its partitions"},
@@ -529,17 +529,55 @@ static int act(void (*action)(struct consumer *c), struct cf_run *run, json_t *a
 	return cf_call_end(&c.call, json_pack("{s:I}", "records", c.received));
 }
 
-int cf_verb_share_fetch(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_share_fetch(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	return act(fetch, run, args, out, err);
 }
 
-int cf_verb_share_ack(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_share_ack(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	return act(acknowledge, run, args, out, err);
 }
 
-int cf_verb_share_close(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_share_close(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	return act(close_consumer, run, args, out, err);
 }
+
+static void fetch_accesses(json_t *args, cf_access_fn *visit, void *arg)
+{
+	if (cf_flag(args, "starting"))
+		visit(arg, &(struct cf_access){KW_API_Produce, CF_TOPIC, "$run", "Write", true});
+}
+
+const struct cf_verb cf_share_fetch_verb = {
+	.name = "shareFetch",
+	.help = "acquires records and checks each delivery",
+	.args = share_fetch_args,
+	.with_run = verb_share_fetch,
+	.flags = CF_VERB_AWAITS_RECORDS,
+	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT, CF_CALL_MEMBERS "records", NULL}),
+	.more_accesses = fetch_accesses,
+};
+
+const struct cf_verb cf_share_ack_verb = {
+	.name = "shareAck",
+	.help = "acknowledges the records that a share consumer holds",
+	.args = share_ack_args,
+	.with_run = verb_share_ack,
+	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT, CF_CALL_MEMBERS "records", NULL}),
+};
+
+static unsigned close_flags(json_t *args)
+{
+	return json_object_get(args, "kill") ? CF_VERB_ABANDONS_MEMBER : 0;
+}
+
+const struct cf_verb cf_share_close_verb = {
+	.name = "shareClose",
+	.help = "closes or kills a share consumer",
+	.args = share_close_args,
+	.with_run = verb_share_close,
+	.more_flags = close_flags,
+	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT, CF_CALL_MEMBERS "records", NULL}),
+};

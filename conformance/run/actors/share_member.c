@@ -23,7 +23,7 @@ enum {
 	LOWEST_LOCK_MS = 1000
 };
 
-const struct cf_arg cf_args_shareJoin[] = {
+static const struct cf_arg share_join_args[] = {
 	{"topic", CF_ARG_ANY, true, "topic name, or an array of topic names; a member changes its subscription"},
 	{"group", CF_ARG_STR, false, "group id (default: $run)"},
 	{"configs", CF_ARG_OBJECT, false, "group configs to set first; the case is unsupported if they are rejected"},
@@ -427,7 +427,7 @@ static void subscribe_with_loss(struct cf_call *call, struct cf_share_member *me
 	}
 }
 
-int cf_verb_share_join(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_share_join(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	struct cf_share_member *member;
 	struct cf_call call;
@@ -451,3 +451,22 @@ int cf_verb_share_join(struct cf_run *run, json_t *args, struct cf_outcome *out,
 	settle(&call, member->group, 0);
 	return cf_call_end(&call, json_pack("{s:s, s:i}", "memberId", member->id, "memberEpoch", member->epoch));
 }
+
+static void join_accesses(json_t *args, cf_access_fn *visit, void *arg)
+{
+	const char *group = cf_group_of(args);
+
+	visit(arg, &(struct cf_access){KW_API_ShareGroupHeartbeat, CF_GROUP, group, "Read", true});
+	if (json_object_get(args, "configs") || cf_flag(args, "shortLock") || cf_flag(args, "shortSession"))
+		visit(arg, &(struct cf_access){KW_API_IncrementalAlterConfigs, CF_GROUP, group, "AlterConfigs", true});
+}
+
+const struct cf_verb cf_share_join_verb = {
+	.name = "shareJoin",
+	.help = "joins a share group and waits for the assignment",
+	.args = share_join_args,
+	.with_run = verb_share_join,
+	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT, CF_CALL_MEMBERS "memberId memberEpoch", NULL}),
+	.accesses = CF_ACCESSES({KW_API_ShareFetch, CF_TOPIC, "topic", "Read", false}),
+	.more_accesses = join_accesses,
+};

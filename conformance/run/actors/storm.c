@@ -16,7 +16,7 @@
  * quick. */
 enum { MAX_LANES = 8, MIN_ROUNDS = 30, FAKEBROKER_STORM_MS = 500 };
 
-const struct cf_arg cf_args_storm[] = {
+static const struct cf_arg storm_args[] = {
 	{"connections", CF_ARG_ARRAY, true,
 	 "up to 8 arrays of requests, each with the arguments of a `send` step; $$round counts an array's rounds"},
 	{"steady", CF_ARG_STR, false,
@@ -107,7 +107,7 @@ static void run_lanes(struct cf_call *call, struct lane *lanes, size_t count)
 	}
 }
 
-int cf_verb_storm(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_storm(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	json_t *connections = json_object_get(args, "connections");
 	size_t count = json_array_size(connections), sent = 0;
@@ -132,3 +132,23 @@ int cf_verb_storm(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 	}
 	return cf_call_end(&call, json_pack("{s:I}", "requests", (json_int_t)sent));
 }
+
+static void storm_accesses(json_t *args, cf_access_fn *visit, void *arg)
+{
+	json_t *requests;
+	size_t i;
+
+	json_array_foreach (json_object_get(args, "connections"), i, requests)
+		for (size_t k = 0; k < json_array_size(requests); k++)
+			cf_send_access(json_array_get(requests, k), visit, arg);
+}
+
+const struct cf_verb cf_storm_verb = {
+	.name = "storm",
+	.help = "repeats requests on several connections at once",
+	.args = storm_args,
+	.with_run = verb_storm,
+	.flags = CF_VERB_LOADS_BROKER,
+	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT, CF_CALL_MEMBERS "requests", NULL}),
+	.more_accesses = storm_accesses,
+};

@@ -25,7 +25,7 @@ enum { ATTEMPTS = 3, PROBLEM_SIZE = 4 * CF_ITEM_TEXT_SIZE };
 /* Timeouts are slow, so a variation that has had one is not sent in older versions, and a few of them end the step. */
 enum { MAX_TIMEOUTS = 3 };
 
-const struct cf_arg cf_args_sweep[] = {
+static const struct cf_arg sweep_args[] = {
 	{"api", CF_ARG_STR, true, "name of the Kafka API"},
 	CF_VERSION_ARG,
 	{"body", CF_ARG_OBJECT, true,
@@ -487,7 +487,7 @@ static int end_sweep(struct sweep *sweep)
 	return cf_problems_end_call(&sweep->problems, call, subject);
 }
 
-int cf_verb_sweep(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_sweep(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	struct sweep sweep = {.api = kw_api_key(cf_text(args, "api")), .problems.name_member = "variation"};
 
@@ -506,3 +506,22 @@ int cf_verb_sweep(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 	json_decref(sweep.silent);
 	return end_sweep(&sweep);
 }
+
+static void sweep_accesses(json_t *args, cf_access_fn *visit, void *arg)
+{
+	cf_send_access(args, visit, arg);
+	cf_send_access(json_object_get(args, "before"), visit, arg);
+}
+
+const struct cf_verb cf_sweep_verb = {
+	.name = "sweep",
+	.help = "sends a request in every version, with one field changed at a time",
+	.args = sweep_args,
+	.with_run = verb_sweep,
+	.flags = CF_VERB_JUDGES_REJECTIONS | CF_VERB_TAKES_REQUEST | CF_VERB_GENERATES_REQUESTS |
+		 CF_VERB_USES_UNPRIVILEGED,
+	.subjects =
+		CF_SUBJECTS({CF_OWN_SUBJECT,
+			     CF_CALL_MEMBERS "requests stoppedAtVersion tolerated problems(?) variations(?)", NULL}),
+	.more_accesses = sweep_accesses,
+};

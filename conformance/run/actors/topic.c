@@ -9,21 +9,21 @@
 
 enum { DELETION_MS = 25000 };
 
-const struct cf_arg cf_args_createTopic[] = {
+static const struct cf_arg create_topic_args[] = {
 	{"topic", CF_ARG_STR, true, "name of the topic to create; the broker chooses the partition leaders"},
 	{"count", CF_ARG_INT, true, "number of partitions"},
 	CF_VERSION_ARG,
 	{0},
 };
 
-const struct cf_arg cf_args_growTopic[] = {
+static const struct cf_arg grow_topic_args[] = {
 	{"topic", CF_ARG_STR, true, "name of the topic"},
 	{"count", CF_ARG_INT, true, "new total number of partitions"},
 	CF_VERSION_ARG,
 	{0},
 };
 
-const struct cf_arg cf_args_deleteTopic[] = {
+static const struct cf_arg delete_topic_args[] = {
 	{"topic", CF_ARG_STR, true, "name of the topic"},
 	{"byId", CF_ARG_BOOL, false, "true: delete the topic by id instead of by name"},
 	CF_VERSION_ARG,
@@ -70,7 +70,7 @@ static int await_partitions(struct cf_call *call)
 				     json_object_get(call->run->session.topic_ids, cf_text(call->args, "topic"))));
 }
 
-int cf_verb_create_topic(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_create_topic(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	struct cf_new_topic topic = {.name = cf_text(args, "topic"), .configs = run->target->pins};
 	struct cf_call call;
@@ -92,7 +92,7 @@ int cf_verb_create_topic(struct cf_run *run, json_t *args, struct cf_outcome *ou
 	return await_partitions(&call);
 }
 
-int cf_verb_grow_topic(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_grow_topic(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	struct cf_call call;
 	struct cf_partitions partitions;
@@ -142,7 +142,7 @@ static void forget(struct cf_call *call, struct cf_partitions partitions, json_t
 	cf_remove_equal(call->run->session.pinned_topics, topic);
 }
 
-int cf_verb_delete_topic(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_delete_topic(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	const char *topic = cf_text(args, "topic");
 	struct cf_call call;
@@ -169,3 +169,36 @@ int cf_verb_delete_topic(struct cf_run *run, json_t *args, struct cf_outcome *ou
 		forget(&call, partitions, json_object_get(args, "topic"));
 	return cf_call_end(&call, json_object());
 }
+
+const struct cf_verb cf_create_topic_verb = {
+	.name = "createTopic",
+	.help = "creates a topic and waits for its leaders",
+	.args = create_topic_args,
+	.with_run = verb_create_topic,
+	.workflow = "topic-admin",
+	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT, CF_CALL_MEMBERS "topicId", NULL}),
+	.accesses = CF_ACCESSES({KW_API_CreateTopics, CF_TOPIC, "topic", "Create", true}),
+};
+
+const struct cf_verb cf_grow_topic_verb = {
+	.name = "growTopic",
+	.help = "adds partitions and waits for their leaders",
+	.args = grow_topic_args,
+	.with_run = verb_grow_topic,
+	.event = CF_EVENT_GROWTH,
+	.workflow = "topic-admin",
+	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT, CF_CALL_MEMBERS "topicId", NULL}),
+	.accesses = CF_ACCESSES({KW_API_CreatePartitions, CF_TOPIC, "topic", "Alter", true}),
+};
+
+const struct cf_verb cf_delete_topic_verb = {
+	.name = "deleteTopic",
+	.help = "deletes a topic and waits until it is gone",
+	.args = delete_topic_args,
+	.with_run = verb_delete_topic,
+	.flags = CF_VERB_REMOVES_RECORDS,
+	.event = CF_EVENT_DELETION,
+	.workflow = "topic-admin",
+	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT, CF_CALL_MEMBERS, NULL}),
+	.accesses = CF_ACCESSES({KW_API_DeleteTopics, CF_TOPIC, "topic", "Delete", true}),
+};

@@ -12,7 +12,7 @@
 enum { NEW_PRODUCE = 12, NEW_END_TXN = 5, NEW_TXN_OFFSET_COMMIT = 5, BROKERS_ADD_PARTITIONS = 4 };
 enum { TIMEOUT_MS = 60000 };
 
-const struct cf_arg cf_args_init[] = {
+static const struct cf_arg init_args[] = {
 	{"transactionalId", CF_ARG_STR, false,
 	 "transactional id; if omitted, the producer is idempotent but not transactional"},
 	{"timeoutMs", CF_ARG_INT, false, "transaction timeout in ms (default: 60000)"},
@@ -21,7 +21,7 @@ const struct cf_arg cf_args_init[] = {
 	{0},
 };
 
-const struct cf_arg cf_args_end[] = {
+static const struct cf_arg end_args[] = {
 	{"outcome", CF_ARG_STR, true, "\"commit\", \"abort\", or \"timeout\" to leave the abort to the broker"},
 	{"twice", CF_ARG_BOOL, false, "true: repeat the request, as after a lost response"},
 	CF_VERSION_ARG,
@@ -264,3 +264,22 @@ int cf_verb_end(struct cf_run *run, json_t *args, struct cf_outcome *out, struct
 			outcome);
 	return end_step(&call);
 }
+
+const struct cf_verb cf_init_verb = {
+	.name = "init",
+	.help = "initializes an idempotent or transactional producer",
+	.args = init_args,
+	.with_run = cf_verb_init,
+	.flags = CF_VERB_STARTS_PRODUCER,
+	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT, CF_CALL_MEMBERS "producerId producerEpoch", NULL}),
+	.accesses = CF_ACCESSES({KW_API_InitProducerId, CF_TRANSACTIONAL_ID, "transactionalId", "Write", true}),
+};
+
+const struct cf_verb cf_end_verb = {
+	.name = "end",
+	.help = "commits or aborts a producer's transaction",
+	.args = end_args,
+	.with_run = cf_verb_end,
+	.follows = CF_VERB_STARTS_PRODUCER,
+	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT, CF_CALL_MEMBERS "producerId producerEpoch", NULL}),
+};

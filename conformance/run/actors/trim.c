@@ -2,7 +2,7 @@
 #include "conformance/run/actors/call.h"
 #include "conformance/run/verbs/verbs.h"
 
-const struct cf_arg cf_args_trim[] = {
+static const struct cf_arg trim_args[] = {
 	{"topic", CF_ARG_ANY, true, "topic name, or an array of topic names"},
 	{"partitions", CF_ARG_ARRAY, false, "partitions to delete records from (default: all)"},
 	{"percent", CF_ARG_INT, true,
@@ -42,7 +42,18 @@ static void trim_on_leader(struct cf_call *call, struct cf_partitions partitions
 	}
 }
 
-int cf_verb_trim(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_trim(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	return cf_call_each_leader(run, args, trim_on_leader, out, err);
 }
+
+const struct cf_verb cf_trim_verb = {
+	.name = "trim",
+	.help = "deletes the oldest produced records with DeleteRecords",
+	.args = trim_args,
+	.with_run = verb_trim,
+	.flags = CF_VERB_REMOVES_RECORDS,
+	.event = CF_EVENT_TRIM,
+	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT, CF_CALL_MEMBERS, NULL}),
+	.accesses = CF_ACCESSES({KW_API_DeleteRecords, CF_TOPIC, "topic", "Delete", true}),
+};

@@ -13,7 +13,7 @@
 
 enum { IN_FLIGHT_MAX = 16, COUNT_MAX = 10000, SIZE_MAX_BYTES = 8 << 20 };
 
-const struct cf_arg cf_args_write[] = {
+static const struct cf_arg write_args[] = {
 	{"topic", CF_ARG_ANY, true, "topic name, or an array of topic names"},
 	{"partitions", CF_ARG_ARRAY, false, "partitions to produce to (default: all)"},
 	{"batches", CF_ARG_INT, false, "number of batches per partition (default: 1)"},
@@ -33,7 +33,7 @@ const struct cf_arg cf_args_write[] = {
 	{0},
 };
 
-const struct cf_arg cf_args_retry[] = {
+static const struct cf_arg retry_args[] = {
 	{"last", CF_ARG_INT, false, "number of recent Produce requests to resend (default: 1, at most 5)"},
 	{0},
 };
@@ -476,7 +476,7 @@ static void send_again(struct cf_call *call, struct cf_batches originals)
 		send_again(call, (struct cf_batches){.v = &originals.v[i], .n = 1});
 }
 
-int cf_verb_retry(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_retry(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	size_t last = (size_t)cf_integer(args, "last", 1), n;
 	struct cf_call call;
@@ -494,3 +494,22 @@ int cf_verb_retry(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 		send_again(&call, call.actor->producer.recent[i]);
 	return cf_call_end(&call, json_object());
 }
+
+const struct cf_verb cf_write_verb = {
+	.name = "write",
+	.help = "produces records and remembers them for later checks",
+	.args = write_args,
+	.with_run = cf_verb_write,
+	.flags = CF_VERB_WRITES_RECORDS,
+	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT, CF_CALL_MEMBERS "records", NULL}),
+	.accesses = CF_ACCESSES({KW_API_Produce, CF_TOPIC, "topic", "Write", true}),
+};
+
+const struct cf_verb cf_retry_verb = {
+	.name = "retry",
+	.help = "resends a producer's last Produce requests",
+	.args = retry_args,
+	.with_run = verb_retry,
+	.follows = CF_VERB_WRITES_RECORDS,
+	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT, CF_CALL_MEMBERS, NULL}),
+};

@@ -238,11 +238,16 @@ void cf_result_count(json_t *result, int counts[CF_NVERDICTS])
 			counts[cf_row_verdict(row)]++;
 }
 
+unsigned cf_row_family_flags(json_t *row)
+{
+	json_t *first = json_array_get(json_object_get(row, "requirements"), 0);
+
+	return cf_family_flags_of(cf_text(row, "family"), json_string_value(first));
+}
+
 bool cf_row_is_selected(json_t *row)
 {
-	const char *family = cf_text(row, "family");
-
-	return strcmp(family, "sanity") != 0 && strcmp(family, CF_CLAIMS) != 0 && strcmp(family, CF_SETUP) != 0 &&
+	return !cf_row_is_of(row, CF_FAMILY_BASICS | CF_FAMILY_CLAIMS | CF_FAMILY_SETUP) &&
 	       !json_object_get(row, "foundIn");
 }
 
@@ -253,7 +258,7 @@ bool cf_rows_show_degradation(json_t *rows)
 	size_t i;
 
 	json_array_foreach(rows, i, row) {
-		if (strcmp(cf_text(row, "case"), CF_SANITY_CASE) != 0 || json_object_get(row, "foundIn"))
+		if (!cf_is_opening_case(cf_text(row, "case")) || json_object_get(row, "foundIn"))
 			continue;
 		if (strstr(cf_text(row, "id"), CF_AT_END))
 			return was_well && cf_row_verdict(row) > CF_PASS_LENIENT && cf_row_verdict(row) != CF_DISABLED;
@@ -270,7 +275,7 @@ static const char *untested(json_t *result)
 	size_t i;
 
 	json_array_foreach(json_object_get(result, "cases"), i, row) {
-		judged += cf_verdict_judged(cf_row_verdict(row)) && strcmp(cf_text(row, "family"), CF_CLAIMS) != 0;
+		judged += cf_verdict_judged(cf_row_verdict(row)) && !cf_row_is_of(row, CF_FAMILY_CLAIMS);
 		selected += cf_row_is_selected(row);
 		tested += cf_row_is_selected(row) && cf_verdict_judged(cf_row_verdict(row));
 	}
@@ -298,7 +303,7 @@ const char *cf_result_incomplete(json_t *result)
 	if (untested(result))
 		return untested(result);
 	row = json_array_get(json_object_get(result, "cases"), 0);
-	return strcmp(cf_text(row, "id"), CF_SANITY_CASE) == 0 && cf_row_verdict(row) == CF_UNSUPPORTED &&
+	return cf_is_opening_case(cf_text(row, "id")) && cf_row_verdict(row) == CF_UNSUPPORTED &&
 			       !cf_flag(row, CF_WAS_UNTESTED)
 		       ? "The basic check (create a topic, produce, fetch) could not run."
 		       : NULL;

@@ -24,6 +24,7 @@
 #include "conformance/suite/case.h"
 #include "conformance/base/member.h"
 #include "conformance/base/verdict.h"
+#include "conformance/suite/family.h"
 #include "lib/text/json.h"
 
 /* The statuses of a workflow. */
@@ -32,16 +33,10 @@
 #define CF_NOT_OFFERED "not-offered"
 #define CF_UNTESTED "untested"
 
-/* The case that begins and ends every run. */
-#define CF_SANITY_CASE "sanity.target"
-/* Behind the id of the sanity case when it runs last; the family of the rows that say what became of a profile's
- * claims. */
+/* Behind the id of the sanity case when it runs last. */
 #define CF_AT_END "@end"
 /* Between the id of a basic with an @, and the API, in the row for a hang. */
 #define CF_LATER "later"
-#define CF_CLAIMS "profile"
-/* The family of the row for a crash during set-up. */
-#define CF_SETUP "setup"
 
 /* The reason of a row, from a step's number, verb and reason. */
 #define CF_STEP_REASON "step %zu %s: %.900s"
@@ -117,6 +112,13 @@ bool cf_row_red(json_t *row);
 bool cf_result_red(json_t *result);
 /* Is there anything that --rerun would run: what is red, or was not run when it was interrupted? */
 bool cf_result_again(json_t *result);
+
+/* See cf_family_flags_of(). */
+unsigned cf_row_family_flags(json_t *row);
+static inline bool cf_row_is_of(json_t *row, unsigned family_flags)
+{
+	return cf_row_family_flags(row) & family_flags;
+}
 
 /* False for the rows that any run can have: the sanity cases, set-up, invariants and the claims of the profile. */
 bool cf_row_is_selected(json_t *row);

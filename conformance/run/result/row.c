@@ -12,6 +12,7 @@
 #include "conformance/run/result/row_view.h"
 #include "conformance/run/result/witnesses.h"
 #include "conformance/run/result/workflows.h"
+#include "conformance/run/session/verb_table.h"
 
 const struct cf_api_list *cf_api_list_read(struct cf_store *store, json_t *apis)
 {
@@ -56,19 +57,17 @@ static const char **read_flags(struct cf_store *store, json_t *object)
 /* Each requirement is a check that a broker can lack by itself, but a proposal adds one check to an API. */
 static const char *read_check(const struct cf_row *row, json_t *got)
 {
-	const char *family = row->family;
-
 	/* Each route to each of the user's configs is a check of its own. */
-	if (strcmp(family, "policy") == 0 && row->own.kind == CF_KIND_INVALID_CONFIG)
+	if ((row->family_flags & CF_FAMILY_POLICY) && row->own.kind == CF_KIND_INVALID_CONFIG)
 		return row->id;
-	if (strcmp(family, "mvconfig") == 0 || strcmp(family, "config") == 0 || strcmp(family, "validators") == 0)
+	if (row->family_flags & (CF_FAMILY_UPGRADES | CF_FAMILY_VALIDATORS))
 		return cf_row_api(row->json);
 	if (json_object_get(got, CF_FINDINGS) && row->is_further)
 		return row->own.field;
 	/* A step that tries many rules or configs goes by the first that is not enforced. */
 	if (*cf_text(got, "missingCheck"))
 		return cf_text(got, "missingCheck");
-	if (strcmp(family, "configs") == 0 && cf_at(got, "wrongKinds[0]"))
+	if ((row->family_flags & CF_FAMILY_CONFIGS) && cf_at(got, "wrongKinds[0]"))
 		return json_string_value(cf_at(got, "wrongKinds[0]"));
 	return json_string_value(cf_at(row->json, "requirements[0]"));
 }
@@ -79,7 +78,8 @@ static void read_client(struct cf_store *store, struct cf_row *row)
 
 	row->client.last_api = cf_text(json_object_get(report, "lastRequest"), "api");
 	row->client.fails_task = cf_row_fails_task(row->json);
-	if (!json_object_get(report, "failure") || (strcmp(row->verb, "client") != 0 && !row->client.fails_task))
+	if (!json_object_get(report, "failure") ||
+	    (!(row->verb->flags & CF_VERB_RUNS_CLIENT) && !row->client.fails_task))
 		return;
 	row->client.name = cf_text(report, "client");
 	row->client.error = cf_integer(report, "code", 0) > 0 ? (int)cf_integer(report, "code", 0) : 0;
@@ -143,13 +143,13 @@ static void read_steps(struct cf_store *store, struct cf_row *row)
 	json_array_foreach (steps, i, step) {
 		if (step == decisive)
 			row->own.step = (int)i + 1;
-		row->is_up_to_chance |=
-			json_object_get(step, "drawn") ||
-			(strcmp(cf_text(step, "verb"), "bounce") == 0 && fnmatch("*@kill", row->id, 0) == 0);
+		row->is_up_to_chance |= json_object_get(step, "drawn") ||
+					(cf_step_row_has(step, CF_VERB_BOUNCES) && fnmatch("*@kill", row->id, 0) == 0);
 	}
 	row->nsteps = (int)json_array_size(steps);
 	row->is_grid = cf_at(row->json, "steps[0].got.cells") != NULL;
-	row->verb = cf_text(decisive, "verb");
+	row->verb_name = cf_text(decisive, "verb");
+	row->verb = cf_verb_find(row->verb_name);
 	row->step_api = cf_text(decisive, "api");
 	row->step_version = (int)cf_integer(decisive, "version", -1);
 	row->evidence = read_flags(store, got);
@@ -184,6 +184,7 @@ static void read_view(struct cf_store *store, struct cf_row *row, json_t *json)
 			       .id = cf_text(json, "id"),
 			       .case_id = cf_text(json, "case"),
 			       .family = cf_text(json, "family"),
+			       .family_flags = cf_row_family_flags(json),
 			       .alternative = cf_text(json, "alternative"),
 			       .workflow = cf_workflow_find(cf_text(json, "workflow")),
 			       .verdict = cf_row_verdict(json),

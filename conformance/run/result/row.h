@@ -6,6 +6,8 @@
 #include "conformance/base/event.h"
 #include "conformance/base/names.h"
 #include "conformance/run/result/witnesses.h"
+#include "conformance/suite/family.h"
+#include "conformance/suite/verb.h"
 #include "lib/client/response.h"
 
 /* The newest version of each API that a broker lists, or that a client has sent; negative for none. */
@@ -32,6 +34,7 @@ struct cf_client_run {
 struct cf_row {
 	json_t *json; /* has the evidence, for those who print it */
 	const char *id, *case_id, *family, *alternative;
+	unsigned family_flags;		    /* enum cf_family_flag */
 	const struct cf_workflow *workflow; /* or NULL */
 	enum cf_verdict verdict;
 	enum cf_verdict outcome; /* how it counts for the exit code: a baseline may change that */
@@ -51,7 +54,8 @@ struct cf_row {
 	const char *own_defect;	 /* why a hook's case shows a fault of the broker's own */
 
 	/* The decisive step. */
-	const char *verb, *step_api;
+	const struct cf_verb *verb; /* empty if the table lacks verb_name */
+	const char *verb_name, *step_api;
 	int step_version, nsteps;
 	const char **evidence; /* the flags of its subject, and then NULL */
 	const char *check;     /* that a broker lacks if it accepts the request; or NULL */

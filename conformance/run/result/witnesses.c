@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "conformance/run/result/workflows.h"
+#include "conformance/run/session/verb_table.h"
 
 const char *const cf_witness_states[] = {"done", "failed", "unsupported", "open"};
 
@@ -21,7 +22,7 @@ json_t *cf_row_client_report(json_t *row)
 	size_t i;
 
 	json_array_foreach (json_object_get(row, "steps"), i, step)
-		if (strcmp(cf_text(step, "verb"), "client") == 0 && *cf_text(json_object_get(step, "got"), "client"))
+		if (cf_step_row_has(step, CF_VERB_RUNS_CLIENT) && *cf_text(json_object_get(step, "got"), "client"))
 			return json_object_get(step, "got");
 	return NULL;
 }

@@ -4,8 +4,6 @@
 
 #include "conformance/run/result/result.h"
 
-#define CF_WITNESS_FAMILY "client"
-
 enum cf_witness_state {
 	CF_WITNESS_DONE,
 	CF_WITNESS_FAILED,

@@ -153,9 +153,10 @@ static bool is_accepted_batch(const struct cf_case *cas, json_t *difference)
 {
 	enum cf_kind kind = cf_row_kind(difference);
 
-	return !cas->rule && !cas->named_topic && strcmp(cas->family, "validators") != 0 &&
+	return !cas->rule && !cas->named_topic && !(cas->family_flags & CF_FAMILY_VALIDATORS) &&
 	       kw_api_key(cf_text(difference, "api")) == KW_API_Produce &&
-	       (kind == CF_KIND_INVALID_RECORDS || (kind == CF_KIND_ACCEPTED && strcmp(cas->family, "records") == 0));
+	       (kind == CF_KIND_INVALID_RECORDS ||
+		(kind == CF_KIND_ACCEPTED && (cas->family_flags & CF_FAMILY_RECORDS)));
 }
 
 /* The case's own clean-up removes what the trials have created. */

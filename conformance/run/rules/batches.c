@@ -16,7 +16,7 @@
 
 enum { ACKS_ALL = -1, PRODUCE_TIMEOUT_MS = 5000, FIRST_PRODUCE_WITH_BATCHES = 3, FIRST_PRODUCE_WITH_ZSTD = 7 };
 
-const struct cf_arg cf_args_batchRules[] = {
+static const struct cf_arg batch_rules_args[] = {
 	{"topic", CF_ARG_STR, true, "a topic that keeps the producer's codec"},
 	{"convertingTopic", CF_ARG_STR, true, "a topic with the same configs, and compression.type=uncompressed"},
 	{"transactionalId", CF_ARG_STR, true, "for the transactional paths"},
@@ -224,7 +224,7 @@ static void try_path(struct batch_grid *batches)
 	end_path(grid);
 }
 
-int cf_verb_batch_rules(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_batch_rules(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	struct batch_grid batches = {
 		.grid = {.offer = offer_batch, .title = "Record batches", .kind = CF_KIND_INVALID_RECORDS}};
@@ -276,3 +276,15 @@ json_t *cf_batch_resend(struct cf_run *run, json_t *accepted, const char *topic,
 	json_decref(args);
 	return exchange;
 }
+
+const struct cf_verb cf_batch_rules_verb = {
+	.name = "batchRules",
+	.help = "tries rules for batches with each kind of producer and storage",
+	.args = batch_rules_args,
+	.with_run = verb_batch_rules,
+	.flags = CF_VERB_JUDGES_REJECTIONS | CF_VERB_FILLS_GRID,
+	.subjects = CF_SUBJECTS(
+		{CF_OWN_SUBJECT, CF_CALL_MEMBERS "grid cells(?) tolerated wrongKinds(?) lastRejection(?)", NULL}),
+	.accesses = CF_ACCESSES({KW_API_InitProducerId, CF_TRANSACTIONAL_ID, "transactionalId", "Write", true},
+				{KW_API_Produce, CF_TOPIC, "topic", "Write", true}),
+};

@@ -1,4 +1,3 @@
-#include "conformance/run/rules/configs.h"
 
 #include <string.h>
 #include <sys/param.h>
@@ -23,7 +22,7 @@ enum { OLDER_RULES = 12, FIRST_CREATE_WITH_DEFAULTS = 4 };
 #define SAFE_TO_BREAK "log.cleaner."
 static const char no_valid_change[] = "a valid change was not accepted on this path";
 
-const struct cf_arg cf_args_configRules[] = {
+static const struct cf_arg config_rules_args[] = {
 	{"type", CF_ARG_STR, true,
 	 "\"topic\" or \"group\"; \"broker\" or \"client-metrics\", which need --cluster-wide and are mostly "
 	 "only validated"},
@@ -61,14 +60,6 @@ static const struct resource_type *find_type(const char *word)
 static bool is_shared_type(const char *word)
 {
 	return find_type(word)->is_shared;
-}
-
-bool cf_case_tries_shared_configs(const struct cf_case *cas)
-{
-	for (const struct cf_step *step = cas->steps.v; step < cas->steps.v + cas->steps.n; step++)
-		if (strcmp(step->verb->name, "configRules") == 0 && is_shared_type(cf_text(step->args, "type")))
-			return true;
-	return false;
 }
 
 static const struct config_path {
@@ -453,7 +444,7 @@ static void fill_grid(struct config_grid *configs)
 	cf_grid_end(grid);
 }
 
-int cf_verb_config_rules(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_config_rules(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	struct config_grid configs = {.grid = {.offer = offer_configs, .kind = CF_KIND_INVALID_CONFIG},
 				      .type = find_type(cf_text(args, "type"))};
@@ -480,3 +471,27 @@ int cf_verb_config_rules(struct cf_run *run, json_t *args, struct cf_outcome *ou
 	json_decref(rules);
 	return err->code;
 }
+
+static unsigned config_rules_flags(json_t *args)
+{
+	return is_shared_type(cf_text(args, "type")) ? CF_VERB_TRIES_SHARED_CONFIGS : 0;
+}
+
+static void config_rules_accesses(json_t *args, cf_access_fn *visit, void *arg)
+{
+	if (strcmp(cf_text(args, "type"), "topic") != 0 && strcmp(cf_text(args, "type"), "group") != 0)
+		visit(arg, &(struct cf_access){KW_API_IncrementalAlterConfigs, CF_CLUSTER, "", "AlterConfigs", false});
+}
+
+const struct cf_verb cf_config_rules_verb = {
+	.name = "configRules",
+	.help = "tries each config's limits with each API and operation",
+	.args = config_rules_args,
+	.with_run = verb_config_rules,
+	.flags = CF_VERB_JUDGES_REJECTIONS | CF_VERB_FILLS_GRID | CF_VERB_TRIES_CONFIGS,
+	.more_flags = config_rules_flags,
+	.subjects = CF_SUBJECTS(
+		{CF_OWN_SUBJECT, CF_CALL_MEMBERS "grid cells(?) tolerated wrongKinds(?) lastRejection(?)", NULL}),
+	.accesses = CF_ACCESSES({KW_API_IncrementalAlterConfigs, CF_TOPIC, "topic", "AlterConfigs", true}),
+	.more_accesses = config_rules_accesses,
+};

@@ -10,7 +10,7 @@
 
 enum { PADDED_MAX = INT16_MAX };
 
-const struct cf_arg cf_args_requestRules[] = {
+static const struct cf_arg request_rules_args[] = {
 	{"title", CF_ARG_STR, true, "heading of the grid in the report"},
 	{"api", CF_ARG_STR, true, "name of the API"},
 	{"body", CF_ARG_OBJECT, true, "a valid request with \"validateOnly\": true"},
@@ -78,7 +78,7 @@ static const char *open_path(struct cf_grid *grid, const char *api, json_t *body
 	return error ? no_valid_request : NULL;
 }
 
-int cf_verb_request_rules(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_request_rules(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	struct cf_grid grid = {.offer = offer_request, .title = cf_text(args, "title"), .kind = CF_KIND_INVALID_CONFIG};
 	const char *api = cf_text(args, "api"), *obstacle;
@@ -101,3 +101,14 @@ int cf_verb_request_rules(struct cf_run *run, json_t *args, struct cf_outcome *o
 	}
 	return cf_grid_end(&grid);
 }
+
+const struct cf_verb cf_request_rules_verb = {
+	.name = "requestRules",
+	.help = "tries rules for a request that has validateOnly",
+	.args = request_rules_args,
+	.with_run = verb_request_rules,
+	.flags = CF_VERB_JUDGES_REJECTIONS | CF_VERB_FILLS_GRID | CF_VERB_TAKES_REQUEST,
+	.subjects = CF_SUBJECTS(
+		{CF_OWN_SUBJECT, CF_CALL_MEMBERS "grid cells(?) tolerated wrongKinds(?) lastRejection(?)", NULL}),
+	.more_accesses = cf_send_access,
+};

@@ -13,6 +13,7 @@
 #include "conformance/run/runner/case_info.h"
 #include "conformance/run/runner/rows.h"
 #include "conformance/run/session/deletions.h"
+#include "conformance/run/session/verb_table.h"
 #include "conformance/run/verdict/differences.h"
 #include "conformance/run/verdict/stand_ins.h"
 #include "conformance/target/bounce.h"
@@ -89,7 +90,7 @@ static void read_row(const struct cf_attempt_spec *spec, struct cf_attempt_log *
 	/* The restarting step compares the log before and after. What another step misses may never have been stored.
 	 */
 	result->loses_records = result->weighed == CF_FAIL && result->attempt.kind == CF_KIND_LOST &&
-				strcmp(cf_text(step, "verb"), "bounce") == 0 &&
+				cf_step_row_has(step, CF_VERB_BOUNCES) &&
 				cf_event_find(cf_text(log->row, "event")) == CF_EVENT_RESTART;
 }
 
@@ -119,8 +120,7 @@ static void read_basic(const struct cf_attempt_spec *spec, struct cf_attempt_log
 				    cf_obstacles[attempt->obstacle].verdict == CF_AS_FOUND &&
 				    !cf_is_topic_limit(outcome) && !cf_is_denial(outcome) &&
 				    outcome != KW_ERR_THROTTLING_QUOTA_EXCEEDED;
-	result->is_rule_rejection =
-		is_rejected && !spec->runner->target->steered && strcmp(instance->id, CF_SANITY_CASE) == 0;
+	result->is_rule_rejection = is_rejected && !spec->runner->target->steered && cf_is_opening_case(instance->id);
 }
 
 /* ---- what the trail shows ---- */
@@ -324,7 +324,7 @@ void cf_attempt_make(const struct cf_attempt_spec *spec, struct cf_attempt_log *
 	bool follows_failure = wants_no_other_topics(spec) && !cf_deletions_flush(runner->target);
 
 	begin_trail(spec, &trail);
-	if (is_basic && spec->mode.purpose == CF_PURPOSE_RESULT && strcmp(item->instance.id, CF_SANITY_CASE) == 0)
+	if (is_basic && spec->mode.purpose == CF_PURPOSE_RESULT && cf_is_opening_case(item->instance.id))
 		learn_versions(spec, &trail, log);
 	else
 		run_case(spec, 0, &trail, log);

@@ -135,7 +135,7 @@ bool cf_baseline_wants_repeat(const struct cf_baseline *baseline, const struct c
 static bool had_no_chance(const struct pair *p)
 {
 	return p->before->id ? p->before->is_blocked
-			     : strcmp(p->row->family, "sanity") == 0 || strcmp(p->row->task, CF_ORDINARY_TASK) == 0;
+			     : (p->row->family_flags & CF_FAMILY_BASICS) || strcmp(p->row->task, CF_ORDINARY_TASK) == 0;
 }
 
 static bool has_request(const struct cf_baseline_entry *entry, const struct cf_difference *difference)

@@ -13,12 +13,7 @@ enum { FAMILIES = 64 };
 
 bool cf_case_tests_hook(const struct cf_case *cas)
 {
-	static const char *const families[] = {"validators", "observer", "mvconfig", "config"};
-
-	for (size_t i = 0; i < sizeof families / sizeof *families; i++)
-		if (strcmp(cas->family, families[i]) == 0)
-			return true;
-	return false;
+	return cas->family_flags & CF_FAMILY_HOOKS;
 }
 
 /* A repeat on a user's own topic would store more invalid samples there than the report lists. */
@@ -69,7 +64,7 @@ static void add_tags(struct cf_case_info *info, json_t *numbers, const struct cf
 		add_tag(info, numbers, cf_instance_part(instance));
 		return;
 	}
-	if (cf_steps_fill_grid(&cas->steps))
+	if (cf_case_has(cas, CF_VERB_FILLS_GRID))
 		add_tag(info, numbers, cas->id);
 	else
 		for (size_t i = 0; i < cas->nrequirements; i++)
@@ -98,19 +93,19 @@ static struct cf_case_info info_of(const struct cf_runner *runner, const struct 
 		.is_alone = item->alone || cf_pace_needs_room(runner->target, cas),
 		.uses_settings = item->footprint != CF_OWN_NAMES,
 		.is_staggered = item->staggered,
-		.ages = cf_steps_have_verb(&cas->steps, "age"),
-		.is_risky = item->staggered || bounce || cas->destructive || cas->traits.restarts_node,
+		.ages = cas->traits.ages,
+		.is_risky = item->staggered || bounce || cas->destructive || cf_case_has(cas, CF_VERB_RESTARTS_NODE),
 		.can_run = !item->disabled && runner->supervised &&
 			   cf_instance_can_run(instance, runner->target, &(struct cf_judgement){0}),
 		.can_repeat = cf_case_can_repeat(cas),
-		.is_opening = strcmp(instance->id, CF_SANITY_CASE) == 0,
+		.is_opening = cf_is_opening_case(instance->id),
 		.is_essential = item->stage <= CF_CLIENT_TASKS || cf_is_sanity(instance) ||
 				(cas->task && item->stage < CF_OTHER_CASES),
-		.tests_rules = strcmp(cas->family, "records") == 0 || strcmp(cas->family, "configs") == 0,
-		.sweeps_configs = cf_steps_have_verb(&cas->steps, "configRules"),
+		.tests_rules = cas->family_flags & CF_FAMILY_RULES,
+		.sweeps_configs = cf_case_has(cas, CF_VERB_TRIES_CONFIGS) && cf_case_has(cas, CF_VERB_FILLS_GRID),
 		.is_version = instance->version >= 0,
 		.is_restart_basic = bounce && cas->core && cas->quiet,
-		.writes = cf_steps_have_verb(&cas->steps, "write"),
+		.writes = cf_case_has(cas, CF_VERB_WRITES_RECORDS),
 		.keeps_failure =
 			item->stage == CF_BASICS || cf_case_tests_hook(cas) || (cas->core && instance->version < 0),
 		.may_fail = item->may_fail,

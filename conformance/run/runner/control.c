@@ -38,20 +38,21 @@
 KT_EMBED(cf_controls_text, "conformance/run/runner/controls.json");
 
 struct hook {
-	const char *family, *config;
+	unsigned family; /* the flag of its cases */
+	const char *config;
 	const char *none;	  /* the config's value without a plugin */
 	const char *const *words; /* by which a step shows that it needs the plugin */
+	unsigned verb_flags;	  /* by which its verb does */
 };
 
 enum { VALIDATORS, OBSERVER, NHOOKS };
 
 static const char *const validator_words[] = {
 	CF_VALIDATOR_CLASSES, "INVALID_RECORD", "INVALID_TIMESTAMP", "$not", "connection", NULL};
-static const char *const observer_words[] = {CF_OBSERVER_CLASS, "observing",	   "observed", "observedAll",
-					     "observedLife",	"observedAddress", "control",  NULL};
+static const char *const observer_words[] = {CF_OBSERVER_CLASS, NULL};
 static const struct hook hooks[NHOOKS] = {
-	[VALIDATORS] = {"validators", CF_VALIDATOR_CLASSES, "", validator_words},
-	[OBSERVER] = {"observer", CF_OBSERVER_CLASS, "NoOpObserver", observer_words},
+	[VALIDATORS] = {CF_FAMILY_VALIDATORS, CF_VALIDATOR_CLASSES, "", validator_words, 0},
+	[OBSERVER] = {CF_FAMILY_OBSERVERS, CF_OBSERVER_CLASS, "NoOpObserver", observer_words, CF_VERB_NEEDS_OBSERVER},
 };
 
 struct controls {
@@ -107,7 +108,7 @@ static json_t *run_document(const struct cf_runner *parent, json_t *document, in
 static const struct hook *hook_of(const struct cf_case *cas)
 {
 	for (int i = 0; i < NHOOKS; i++)
-		if (strcmp(cas->family, hooks[i].family) == 0)
+		if (cas->family_flags & hooks[i].family)
 			return &hooks[i];
 	return NULL;
 }
@@ -127,14 +128,15 @@ static void remove_hook_steps(json_t *steps, const struct hook *hook, bool *is_c
 	size_t i;
 
 	json_array_foreach (steps, i, step) {
-		json_t *restart = json_object_get(step, "restart");
+		const struct cf_verb *verb = cf_verb_of(step);
+		json_t *restart = verb->flags & CF_VERB_RESTARTS_NODE ? json_object_get(step, verb->name) : NULL;
 
 		json_object_del(restart, "set");
 		json_object_del(restart, "validator");
 		if (json_object_get(step, "steps")) {
 			remove_hook_steps(json_object_get(step, "steps"), hook, is_cut);
-		} else if (*is_cut || mentions_any(step, hook->words)) {
-			*is_cut |= json_object_get(step, "send") != NULL;
+		} else if (*is_cut || (verb->flags & hook->verb_flags) || mentions_any(step, hook->words)) {
+			*is_cut |= (verb->flags & CF_VERB_TAKES_REQUEST) != 0;
 			json_array_set_new(steps, i, json_pack("{s:{s:i}}", "pause", "ms", 1));
 		}
 	}
@@ -246,8 +248,9 @@ static json_t *explain_by_valid_record(const struct cf_runner *runner, const str
 	size_t index = (size_t)cf_integer(difference, "step", 0) - 1;
 	const struct cf_step *step = index < steps->n ? &steps->v[index] : NULL;
 
-	if (!step || step->verb->run != CF_VERB(produce) || cf_integer(step->args, "acks", -1) == 0 ||
-	    cf_kind_is_wrong_data(cf_row_kind(difference)) || cf_row_kind(difference) == CF_KIND_WRONG_VALUE)
+	if (!step || cf_verb_api(step->verb) != KW_API_Produce || !json_object_get(step->args, "batches") ||
+	    cf_integer(step->args, "acks", -1) == 0 || cf_kind_is_wrong_data(cf_row_kind(difference)) ||
+	    cf_row_kind(difference) == CF_KIND_WRONG_VALUE)
 		return NULL;
 	json_t *document = copy_without_validators(instance->cas);
 
@@ -348,7 +351,7 @@ static void attribute(struct controls *controls, const struct cf_instance *insta
 	if (hook && !cf_mentions(instance->cas->doc.root, "validators.stock")) {
 		/* A case's restart returns to the original configs. */
 		controls->keeps_plugin |=
-			controls->unloading.must_restart && cf_mentions(instance->cas->doc.root, "restart");
+			controls->unloading.must_restart && cf_case_has(instance->cas, CF_VERB_RESTARTS_NODE);
 		plain = run_without_plugin(controls->runner, instance, hook);
 	}
 	if (cf_row_is_crash(row) && cf_row_is_crash(plain))

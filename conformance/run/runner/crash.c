@@ -8,6 +8,7 @@
 #include "conformance/run/session/restart.h"
 #include "conformance/run/result/result.h"
 #include "conformance/run/result/witnesses.h"
+#include "conformance/run/session/verb_table.h"
 #include "conformance/target/launcher.h"
 #include "conformance/target/others.h"
 #include "conformance/target/resend.h"
@@ -152,7 +153,7 @@ enum cf_restart_fault cf_row_restart_fault(json_t *row)
 	if (cf_row_verdict(row) == CF_FAIL && cf_row_kind(row) == CF_KIND_NO_RESTART)
 		return CF_BROKER_DID_NOT_START;
 	json_array_foreach (json_object_get(row, "steps"), i, step)
-		if (strcmp(cf_text(step, "verb"), "restart") == 0 &&
+		if (cf_step_row_has(step, CF_VERB_RESTARTS_NODE) &&
 		    (cf_row_verdict(step) == CF_INCONCLUSIVE ||
 		     (cf_row_verdict(row) == CF_PASS && cf_flag(row, "unrestored"))))
 			return CF_RESTART_COMMAND_FAILED;

@@ -108,7 +108,7 @@ static bool is_unwell(json_t *row)
 {
 	enum cf_verdict verdict = cf_row_verdict(row);
 
-	return strcmp(cf_text(row, "family"), "sanity") == 0 && verdict > CF_PASS_LENIENT && verdict != CF_DISABLED;
+	return cf_row_is_of(row, CF_FAMILY_BASICS) && verdict > CF_PASS_LENIENT && verdict != CF_DISABLED;
 }
 
 const char *cf_sanity_note(json_t *rows)
@@ -129,7 +129,7 @@ static void hint_validator(FILE *out, json_t *rows, const struct cf_target *targ
 	json_array_foreach(rows, i, row)
 		n += cf_row_verdict(row) == CF_FAIL && cf_row_kind(row) == CF_KIND_REJECTED &&
 		     cf_integer(row, "errorCode", 0) == KW_ERR_INVALID_RECORD &&
-		     strcmp(cf_text(row, "family"), "policy") != 0;
+		     !cf_row_is_of(row, CF_FAMILY_POLICY);
 	if (n)
 		fprintf(out, "Valid records were rejected with INVALID_RECORD in %zu case%s. If a record validator "
 			     "does that, exempt the topics %s* from it, and test it with --policy.\n",

@@ -38,6 +38,14 @@ static int bind_variables(struct cf_run *run, const struct cf_step *step, struct
 	return err->code;
 }
 
+static int run_verb(struct cf_run *run, const struct cf_verb *verb, json_t *args, struct cf_outcome *out,
+		    struct kt_err *err)
+{
+	if (verb->with_session)
+		return verb->with_session(&run->session, args, out, err);
+	return verb->with_undo ? verb->with_undo(&run->undo, args, out, err) : verb->with_run(run, args, out, err);
+}
+
 int cf_step_ask(struct cf_run *run, const struct cf_step *step, struct cf_send_options options,
 		struct cf_outcome *out, struct kt_err *err)
 {
@@ -49,7 +57,7 @@ int cf_step_ask(struct cf_run *run, const struct cf_step *step, struct cf_send_o
 	kt_obj_open(&obj, NULL, args, step->path, err);
 	cf_step_begin(&run->session, step, options);
 	if (cf_args_check(step->verb, &obj, true) == 0 && cf_guard_step(&run->session, args, err) == 0)
-		step->verb->run(run, args, out, err);
+		run_verb(run, step->verb, args, out, err);
 	cf_step_end(&run->session);
 	if (err->code == KT_OK && run->session.current->routing.used && out->fate != CF_NO_CONNECTION)
 		out->fate = cf_link_fate(run->session.current->routing.used, out->evidence);
@@ -147,7 +155,7 @@ static void attempt_step(struct cf_run *run, const struct cf_step *step, struct 
 
 	/* A step is first sent as written, because it may expect the denial. */
 	if ((judged.obstacle == CF_OBSTACLE_TOPIC_DENIAL || judged.obstacle == CF_OBSTACLE_UNCLEAR_TOPIC_DENIAL) &&
-	    !cf_has_effect(next.body) && !options->adapts_creation && step->verb->need_expect) {
+	    !cf_has_effect(next.body) && !options->adapts_creation && cf_step_has(step, CF_VERB_NEEDS_EXPECT)) {
 		options->adapts_creation = true;
 		cf_outcome_fini(&next);
 		judged = ask_and_judge(run, step, *options, &next);

@@ -27,7 +27,7 @@ bool cf_pace_needs_room(const struct cf_target *target, const struct cf_case *ca
 {
 	int limit = target->limits ? target->limits->max_connections : 0;
 
-	return limit && limit < CF_NEAR_JOBS * CONNECTIONS_PER_JOB && cf_steps_have_verb(&cas->steps, "client");
+	return limit && limit < CF_NEAR_JOBS * CONNECTIONS_PER_JOB && cf_case_has(cas, CF_VERB_RUNS_CLIENT);
 }
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -68,23 +68,22 @@ bool cf_pace_is_creation_slow(void)
 }
 
 /* A slow case that starts late runs on while the other jobs idle. Cases are slow if they send many requests, or if
- * they wait for the broker's timers, as some in these three families do. Those that try many configs in turn come even
+ * they wait for the broker's timers. Those that try many configs in turn come even
  * before the record cases, because the first table waits for them too. */
 static int rank(const struct cf_item *item)
 {
 	enum { MANY_CONFIGS, RECORDS, LONGEST, LONG, WAITING, QUICK };
 	const struct cf_case *cas = item->instance.cas;
 
-	if (cf_steps_have_verb(&cas->steps, "configRules") || cf_steps_have_verb(&cas->steps, "everyConfig"))
+	if (cf_case_has(cas, CF_VERB_TRIES_CONFIGS))
 		return MANY_CONFIGS;
-	if (strcmp(cas->family, "records") == 0)
+	if (cas->family_flags & CF_FAMILY_RECORDS)
 		return RECORDS;
 	if (cas->steps.n >= VERY_MANY_STEPS)
 		return LONGEST;
-	if (cas->steps.n >= MANY_STEPS || cf_steps_have_verb(&cas->steps, "sweep"))
+	if (cas->steps.n >= MANY_STEPS || cf_case_has(cas, CF_VERB_GENERATES_REQUESTS))
 		return LONG;
-	if (strcmp(cas->family, "groups") == 0 || strcmp(cas->family, "share") == 0 ||
-	    strcmp(cas->family, "compaction") == 0)
+	if (cas->family_flags & CF_FAMILY_AWAITS_TIMERS)
 		return WAITING;
 	return QUICK;
 }

@@ -24,12 +24,6 @@ struct cf_selection {
 	json_t *rerun;                       /* a result: what was not as expected in it, or not run; or NULL */
 };
 
-/* The basic that writes the unusual records which the verb `write` mixes with plain ones. */
-static inline bool cf_is_records_basic(const char *case_id)
-{
-	return strcmp(case_id, "sanity.records") == 0;
-}
-
 struct cf_item {
 	struct cf_instance instance;
 	enum cf_run_stage stage;
@@ -65,8 +59,8 @@ int cf_select(const struct cf_suite *suite, const struct cf_profile *profile, co
 /* Whether a glob of --only fits cases, but --origin leaves out all of them. */
 bool cf_origin_leaves_out(const struct cf_suite *suite, const struct cf_selection *selection, const char *glob);
 
-/* Whether a glob of --only begins with the family's name. */
-bool cf_names_family(const struct cf_selection *selection, const char *family);
+/* Whether a glob of --only begins with the name of a family that has one of these flags. */
+bool cf_names_family(const struct cf_selection *selection, unsigned flags);
 
 /* Whether the case, or every selected one, needs --cluster-wide, which was not given. */
 bool cf_case_lacks_permission(const struct cf_case *cas, const struct cf_target *target);

@@ -7,10 +7,8 @@
 #include "conformance/suite/access.h"
 #include "conformance/suite/globs.h"
 #include "conformance/run/result/witnesses.h"
-#include "conformance/run/rules/configs.h"
 #include "conformance/run/runner/crash.h"
 #include "conformance/run/runner/runner.h"
-#include "conformance/run/session/verb_table.h"
 #include "conformance/run/verdict/decide.h"
 
 /* Is a row's id the instance's, at the start or at the end of the run, or that of the whole of its grid or
@@ -27,7 +25,7 @@ static bool is_of(const char *id, const struct cf_instance *instance)
 /* Set-up and the claims of the profile are judged by every run; one that runs nothing else has the sanity case. */
 static bool is_of_every_run(json_t *row)
 {
-	return strcmp(cf_text(row, "family"), CF_CLAIMS) == 0 || strcmp(cf_text(row, "family"), CF_SETUP) == 0;
+	return cf_row_is_of(row, CF_FAMILY_CLAIMS | CF_FAMILY_SETUP);
 }
 
 static bool is_wanted_again(json_t *result, const struct cf_instance *instance)
@@ -38,18 +36,12 @@ static bool is_wanted_again(json_t *result, const struct cf_instance *instance)
 	json_array_foreach(json_object_get(result, "cases"), i, row)
 		if (cf_row_red(row) && (is_of(cf_text(row, "id"), instance) ||
 					is_of(cf_text(row, "foundIn"), instance) ||
-					(strcmp(instance->id, CF_SANITY_CASE) == 0 && is_of_every_run(row))))
+					(cf_is_opening_case(instance->id) && is_of_every_run(row))))
 			return true;
 	json_array_foreach(json_object_get(result, "notRun"), i, row)
 		if (json_is_string(row) && is_of(json_string_value(row), instance))
 			return true;
 	return false;
-}
-
-/* Mutants run with deadlines that are too short for a real client, and none of them concerns logins. */
-static bool suits_mutants(const struct cf_case *cas)
-{
-	return strcmp(cas->family, "client") != 0 && strcmp(cas->family, "authentication") != 0;
 }
 
 static bool fits_origin(const struct cf_selection *selection, const struct cf_case *cas)
@@ -74,7 +66,7 @@ bool cf_origin_leaves_out(const struct cf_suite *suite, const struct cf_selectio
 /* Users permit or rule out restarts with 'durability.*' and 'durability.*@kill', and these cases follow that choice. */
 static bool shares_restart(const struct cf_instance *instance)
 {
-	return cf_instance_bounce(instance) && fnmatch("crossed.*.restart", instance->cas->id, 0) == 0;
+	return cf_instance_bounce(instance) && (instance->cas->family_flags & CF_FAMILY_SHARES_RESTARTS);
 }
 
 static bool fits_durability(const char *glob, const struct cf_instance *instance)
@@ -85,18 +77,23 @@ static bool fits_durability(const char *glob, const struct cf_instance *instance
 }
 
 /* --only 'crossed.*' alone restarts nothing. */
+static bool names_restart(const char *glob, const struct cf_case *cas)
+{
+	return strncmp(glob, cas->family, strlen(cas->family)) == 0 &&
+	       (strstr(glob, "restart") || strchr(glob, '@') || strcmp(glob, cas->id) == 0);
+}
+
 static bool asks_for_restart(const struct kt_list *only, const struct cf_instance *instance)
 {
 	for (size_t i = 0; i < only->n; i++)
-		if (fits_durability(only->v[i], instance) || fnmatch("crossed*restart*", only->v[i], 0) == 0 ||
-		    fnmatch("crossed*@*", only->v[i], 0) == 0)
+		if (fits_durability(only->v[i], instance) || names_restart(only->v[i], instance->cas))
 			return true;
 	return only->n == 0;
 }
 
 static bool selected(const struct cf_selection *selection, const struct cf_instance *instance)
 {
-	if (selection->for_mutants && !suits_mutants(instance->cas))
+	if (selection->for_mutants && (instance->cas->family_flags & CF_FAMILY_NO_MUTANTS))
 		return false;
 	if (selection->rerun && !is_wanted_again(selection->rerun, instance))
 		return false;
@@ -139,7 +136,7 @@ static bool is_basic(const struct cf_instance *instance)
 
 static bool is_opening(const struct cf_instance *instance)
 {
-	return strcmp(instance->cas->id, CF_SANITY_CASE) == 0;
+	return cf_is_opening_case(instance->cas->id);
 }
 
 /* A member's session can last 45 s, a broker may hold each JoinGroup of a sweep for seconds, and some cases pause until
@@ -149,15 +146,11 @@ static bool awaits_expiry(const struct cf_case *cas)
 	enum { LONG_PAUSE_MS = 3000 };
 	json_int_t pause_ms = 0;
 
-	for (const struct cf_step *step = cas->steps.v; step < cas->steps.v + cas->steps.n; step++) {
-		if ((step->verb->run == CF_VERB(group) || step->verb->run == CF_VERB(shareClose)) &&
-		    (json_object_get(step->args, "kill") || json_object_get(step->args, "close")))
-			return true;
-		if (step->verb->run == CF_VERB(pause))
+	for (const struct cf_step *step = cas->steps.v; step < cas->steps.v + cas->steps.n; step++)
+		if (cf_step_has(step, CF_VERB_WAITS))
 			pause_ms += cf_integer(step->args, "ms", 0);
-	}
-	return pause_ms >= LONG_PAUSE_MS ||
-	       (cf_steps_have_verb(&cas->steps, "sweep") && cf_case_apis(cas).has[KW_API_JoinGroup]);
+	return pause_ms >= LONG_PAUSE_MS || cf_case_has(cas, CF_VERB_ABANDONS_MEMBER) ||
+	       (cf_case_has(cas, CF_VERB_GENERATES_REQUESTS) && cf_case_apis(cas).has[KW_API_JoinGroup]);
 }
 
 static enum turn turn_of(const struct cf_instance *instance, enum cf_footprint footprint)
@@ -173,21 +166,21 @@ static enum turn turn_of(const struct cf_instance *instance, enum cf_footprint f
 		return cas->quiet ? KILL_ALONE : KILLS;
 	if (is_basic(instance))
 		return BASICS;
-	if (strcmp(cas->family, CF_WITNESS_FAMILY) == 0 && !is_exclusive && !cas->quiet)
+	if ((cas->family_flags & CF_FAMILY_CLIENTS) && !is_exclusive && !cas->quiet)
 		return cas->task && strcmp(cas->task, CF_ORDINARY_TASK) != 0 ? FURTHER_TASKS : WITNESSES;
 	if (cas->core && cas->quiet && !is_exclusive)
 		return CORE_ALONE;
-	if (cf_steps_have_verb(&cas->steps, "age"))
+	if (cas->traits.ages)
 		return AGED;
 	if (is_exclusive || cas->quiet)
-		return cas->traits.restarts_node ? RESTARTS : ALONE;
-	if (cas->core || cf_steps_fill_grid(&cas->steps))
+		return cf_case_has(cas, CF_VERB_RESTARTS_NODE) ? RESTARTS : ALONE;
+	if (cas->core || cf_case_has(cas, CF_VERB_FILLS_GRID))
 		return awaits_expiry(cas) ? CORE_EXPIRIES : CORE;
-	if (strcmp(cas->family, "records") == 0)
+	if (cas->family_flags & CF_FAMILY_RECORDS)
 		return RECORDS;
 	if (awaits_expiry(cas))
 		return EXPIRIES;
-	return strcmp(cas->family, "frames") == 0 ? FRAMES : TOGETHER;
+	return cas->family_flags & CF_FAMILY_MAY_CRASH ? FRAMES : TOGETHER;
 }
 
 static struct cf_item *add(struct cf_items *items, const struct cf_instance *instance, const char *why_not)
@@ -254,7 +247,7 @@ static struct needs find_needs(const struct cf_suite *suite, const struct cf_pro
 
 		if (instance->cas != last)
 			apis = cf_case_apis(last = instance->cas);
-		bool writes = cf_steps_have_verb(&instance->cas->steps, "write");
+		bool writes = cf_case_has(instance->cas, CF_VERB_WRITES_RECORDS);
 
 		needs.writes |= writes;
 		needs.fails_writing |= writes && may_fail;
@@ -376,7 +369,7 @@ int cf_select(const struct cf_suite *suite, const struct cf_profile *profile, co
 bool cf_case_lacks_permission(const struct cf_case *cas, const struct cf_target *target)
 {
 	return cf_storm_is_withheld(cas, target) ||
-	       (!target->cluster_wide && (cf_case_changes_cluster(cas) || cf_case_tries_shared_configs(cas)));
+	       (!target->cluster_wide && (cf_case_changes_cluster(cas) || cf_case_has(cas, CF_VERB_TRIES_SHARED_CONFIGS)));
 }
 
 bool cf_items_lack_permission(const struct cf_items *items, const struct cf_target *target)
@@ -400,7 +393,7 @@ bool cf_case_needs_cluster(const struct cf_case *cas, const struct cf_target *ta
 	bool bounces = cas->bounces[CF_BOUNCE_STOP] || cas->bounces[CF_BOUNCE_KILL];
 
 	return target->cluster_wide && (cf_case_footprint(cas) == CF_WHOLE_CLUSTER ||
-					cf_case_tries_shared_configs(cas) || (bounces && !target->profile->launcher));
+					cf_case_has(cas, CF_VERB_TRIES_SHARED_CONFIGS) || (bounces && !target->profile->launcher));
 }
 
 bool cf_items_need_cluster(const struct cf_items *items, const struct cf_target *target)
@@ -414,10 +407,10 @@ bool cf_items_need_cluster(const struct cf_items *items, const struct cf_target 
 	return false;
 }
 
-bool cf_names_family(const struct cf_selection *selection, const char *family)
+bool cf_names_family(const struct cf_selection *selection, unsigned flags)
 {
 	for (size_t i = 0; i < selection->only->n; i++)
-		if (strncmp(selection->only->v[i], family, strlen(family)) == 0)
+		if (cf_family_flags(selection->only->v[i]) & flags)
 			return true;
 	return false;
 }

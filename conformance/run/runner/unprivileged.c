@@ -158,8 +158,7 @@ bool cf_unprivileged_is_used(const struct cf_items *items)
 
 		for (size_t k = 0; !items->v[i].disabled && k < steps->n; k++)
 			if (strcmp(steps->v[k].actor, CF_UNPRIVILEGED) == 0 ||
-			    strcmp(steps->v[k].verb->name, "grant") == 0 ||
-			    strcmp(steps->v[k].verb->name, "sweep") == 0)
+			    cf_step_has(&steps->v[k], CF_VERB_USES_UNPRIVILEGED))
 				return true;
 	}
 	return false;

@@ -1,6 +1,5 @@
 #include "conformance/run/session/guard.h"
 
-#include <fnmatch.h>
 #include <string.h>
 
 #include "conformance/base/vars.h"
@@ -44,7 +43,7 @@ static bool is_foreign(const struct cf_session *session, const struct cf_access 
 		return is_foreign_id(session, access->name);
 	case CF_GROUP:
 		if (!*access->name)
-			return access->api == KW_API_DeleteGroups || strstr(kw_api_name(access->api), "Offset");
+			return cf_api_changes_offsets(access->api);
 		return !is_own(session, access->name);
 	case CF_TRANSACTIONAL_ID:
 		return *access->name && !is_own(session, access->name);
@@ -117,6 +116,7 @@ static void record_access(void *arg, const struct cf_access *access)
 {
 	struct cf_undo *undo = arg;
 	bool creates = access->api == KW_API_CreateTopics || (access->api == KW_API_Metadata && access->writes);
+	bool alters_configs = access->api == KW_API_AlterConfigs || access->api == KW_API_IncrementalAlterConfigs;
 
 	if (!is_own(undo->session, access->name))
 		return;
@@ -124,32 +124,28 @@ static void record_access(void *arg, const struct cf_access *access)
 		cf_append_unique(undo->session->topics, json_string(access->name));
 	else if (access->api == KW_API_InitProducerId)
 		cf_append_unique(undo->transactions, json_string(access->name));
-	else if (access->resource == CF_GROUP && (access->writes || strcmp(access->operation, "AlterConfigs") == 0))
+	else if (access->resource == CF_GROUP && (access->writes || alters_configs))
 		cf_append_unique(undo->groups, json_string(access->name));
 }
 
-/* Nobody has read the requests that a sweep generates. */
 static bool is_guarded(const struct cf_session *session)
 {
-	return !session->target->cluster_wide ||
-	       (session->current->step && strcmp(session->current->step->verb->name, "sweep") == 0);
+	return !session->target->cluster_wide || cf_step_has(session->current->step, CF_VERB_GENERATES_REQUESTS);
 }
 
 int cf_guard_step(struct cf_session *session, json_t *args, struct kt_err *err)
 {
-	if (is_guarded(session))
-		cf_control_access(session->current->step->verb->name, args, guard_access, session);
+	const struct cf_verb *verb = session->current->step->verb;
+
+	if (is_guarded(session) && verb->control_accesses)
+		verb->control_accesses(args, guard_access, session);
 	return cf_is_blocked(session) ? kt_fail(err, KT_EUSAGE, "%s", session->current->met.reason) : 0;
 }
 
-/* An incident holds the ids of the cluster where it was recorded, often in bytes that nobody could edit. */
+/* An incident or a finding holds the ids of another cluster, often in bytes that nobody could edit. */
 void cf_guard_adapt(struct cf_session *session, uint8_t *frame, size_t size)
 {
-	const struct cf_case *cas = session->instance->cas;
-
-	if (!is_guarded(session))
-		return;
-	if (cas->recorded || fnmatch("records.diff-*", cas->id, 0) == 0)
+	if (is_guarded(session) && session->instance->cas->foreign_ids)
 		cf_ids_replace(&session->ids, frame, size);
 }
 

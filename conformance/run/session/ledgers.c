@@ -39,7 +39,7 @@ static bool keeps_producers(const struct cf_session *session)
 	const struct cf_case *cas = session->instance->cas;
 
 	return !cas->traits.sets_timestamps && !cas->traits.removes_records && !cas->recorded &&
-	       !cf_steps_have_verb(&cas->steps, "age") && !cf_steps_have_verb(&cas->steps, "pause");
+	       !cf_case_has(cas, CF_VERB_WAITS);
 }
 
 bool cf_step_concerns(const struct cf_session *session, const struct cf_step *step, const char *topic)

@@ -257,7 +257,8 @@ static bool reuses_routes(const struct cf_session *session, struct cf_destinatio
 {
 	return session->acts_as_client && session->current->step && to.role >= CF_TO_LEADER && to.name && !to.other &&
 	       !to.follower && !session->current->routing.misroute &&
-	       (!session->current->step->verb->need_expect || strcmp(session->current->step->verb->name, "race") == 0);
+	       (!cf_step_has(session->current->step, CF_VERB_NEEDS_EXPECT) ||
+		cf_step_has(session->current->step, CF_VERB_RACES));
 }
 
 struct cf_link *cf_session_route(struct cf_session *session, const char *actor, struct cf_destination to,

@@ -6,9 +6,7 @@
 #include "conformance/run/session/route.h"
 #include "conformance/run/session/state.h"
 #include "conformance/run/session/topics.h"
-
-/* The verbs for the step parser. Ends with a NULL name. */
-extern const struct cf_verb cf_verbs[];
+#include "conformance/run/session/verb_table.h"
 
 /* The run's names begin with the topic prefix, run_name and index. Without a case, `instance` is &cf_no_instance. */
 void cf_run_init(struct cf_run *run, const struct cf_target *target, const struct cf_instance *instance,

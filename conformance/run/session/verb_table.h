@@ -1,89 +1,40 @@
-/* The table of verbs. verbs/ and actors/ implement them. */
+/* The table of verbs, and what their descriptors (suite/verb.h) share. verbs/, actors/ and rules/ define them. */
 #ifndef KASSAY_CONFORMANCE_VERB_TABLE_H
 #define KASSAY_CONFORMANCE_VERB_TABLE_H
 
 #include "conformance/run/session/undo.h"
-#include "conformance/suite/step.h"
+#include "conformance/suite/access.h"
 
-/* X(name, function, scope, expectation needed, help)
- *
- * The scope is the struct that the function gets, and so all that it may change: a `session` has the connections and
- * names, an `undo` also the changes to the cluster, and a `run` also the ledgers and the history of the actors. */
-#define CF_VERBS(X)                                                                                                  \
-	X(produce, cf_verb_produce, session, true,                                                                   \
-	  "sends a Produce request with valid or invalid batches for one partition")                                 \
-	X(send, cf_verb_send, session, true, "sends any request, with its body given as JSON")                       \
-	X(receive, cf_verb_receive, session, true, "reads the response to a request that `send` left pending")       \
-	X(raw, cf_verb_raw, session, true, "sends raw bytes")                                                        \
-	X(frame, cf_verb_frame, session, true, "sends a recorded request with its topics renamed")                   \
-	X(fetch, cf_verb_fetch, session, true, "fetches and decodes one partition's records")                        \
-	X(compact, cf_verb_compact, session, true, "triggers or waits for log compaction")                           \
-	X(endOffset, cf_verb_end_offset, session, true, "reads the log end offset, to check for appended records")   \
-	X(init, cf_verb_init, run, false, "initializes an idempotent or transactional producer")                     \
-	X(write, cf_verb_write, run, false, "produces records and remembers them for later checks")                  \
-	X(retry, cf_verb_retry, run, false, "resends a producer's last Produce requests")                            \
-	X(end, cf_verb_end, run, false, "commits or aborts a producer's transaction")                                \
-	X(read, cf_verb_read, run, false, "consumes to the log end and compares with the produced records")          \
-	X(seek, cf_verb_seek, run, false, "checks ListOffsets against the produced records")                         \
-	X(readAlong, cf_verb_read_along, run, false, "reads a partition while later steps' requests are in flight")  \
-	X(trim, cf_verb_trim, run, false, "deletes the oldest produced records with DeleteRecords")                  \
-	X(commit, cf_verb_commit, run, false, "commits a consumer group's offsets")                                  \
-	X(committed, cf_verb_committed, run, false,                                                                  \
-	  "reads a group's offsets with every supported form of OffsetFetch")                                        \
-	X(group, cf_verb_group, run, false, "adds or removes group members and waits for the rebalance")             \
-	X(shareJoin, cf_verb_share_join, run, false, "joins a share group and waits for the assignment")             \
-	X(shareFetch, cf_verb_share_fetch, run, false, "acquires records and checks each delivery")                  \
-	X(shareAck, cf_verb_share_ack, run, false, "acknowledges the records that a share consumer holds")           \
-	X(shareClose, cf_verb_share_close, run, false, "closes or kills a share consumer")                           \
-	X(createTopic, cf_verb_create_topic, run, false, "creates a topic and waits for its leaders")                \
-	X(growTopic, cf_verb_grow_topic, run, false, "adds partitions and waits for their leaders")                  \
-	X(deleteTopic, cf_verb_delete_topic, run, false, "deletes a topic and waits until it is gone")               \
-	X(move, cf_verb_move, run, false, "reassigns a partition, so that another broker leads it")                  \
-	X(bounce, cf_verb_bounce, run, false,                                                                        \
-	  "restarts the broker and checks that the topics of the case are as before")                                \
-	X(age, cf_verb_age, run, false, "waits until the other cases have run and the case's data is old")           \
-	X(sweep, cf_verb_sweep, run, false, "sends a request in every version, with one field changed at a time")    \
-	X(storm, cf_verb_storm, run, false, "repeats requests on several connections at once")                       \
-	X(pause, cf_verb_pause, session, false, "waits for a fixed time, to test timeouts")                          \
-	X(probe, cf_verb_probe, session, false, "checks that the broker still responds to a valid request")          \
-	X(alter, cf_verb_alter, session, true, "sends IncrementalAlterConfigs for one resource")                     \
-	X(describe, cf_verb_describe, session, true, "sends DescribeConfigs for one resource")                       \
-	X(everyConfig, cf_verb_every_config, run, false, "tries legal or illegal values of each standard config")    \
-	X(batchRules, cf_verb_batch_rules, run, false,                                                               \
-	  "tries rules for batches with each kind of producer and storage")                                          \
-	X(configRules, cf_verb_config_rules, run, false, "tries each config's limits with each API and operation")   \
-	X(requestRules, cf_verb_request_rules, run, false, "tries rules for a request that has validateOnly")        \
-	X(register, cf_verb_register, run, true, "registers a broker, which is unregistered after the case")         \
-	X(grant, cf_verb_grant, undo, false, "replaces the ACLs of the case; deleted after the case")                \
-	X(level, cf_verb_level, undo, false, "changes metadata.version; restored after the case")                    \
-	X(restart, cf_verb_restart, run, true,                                                                       \
-	  "restarts the broker with other static configs; restored after the case")                                  \
-	X(walk, cf_verb_walk, undo, true, "tries every metadata.version change from each level")                     \
-	X(race, cf_verb_race, session, true, "sends several requests concurrently")                                  \
-	X(client, cf_verb_client, run, true, "runs a test application on a real client")                             \
-	X(control, cf_verb_control, run, true, "sends a request to the fakebroker's control API")                    \
-	X(observing, cf_verb_observing, run, true, "configures the observer that writes the observation file")       \
-	X(observedAll, cf_verb_observed_all, run, false,                                                             \
-	  "checks that each request of the case has reached the observer")                                           \
-	X(observedAddress, cf_verb_observed_address, run, false, "checks the client address that the observer gets") \
-	X(observedLife, cf_verb_observed_life, run, false, "checks an observer's calls from configure() to close()") \
-	X(registered, cf_verb_registered, run, true, "reads the static configs that the controller has stored")      \
-	X(observed, cf_verb_observed, run, true, "reads the observer calls recorded since the `observing` step")
+/* Ends with NULL. */
+extern const struct cf_verb *const cf_verbs[];
 
-/* Like cf_verb_fn, with a smaller scope. */
-typedef int cf_session_verb_fn(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err);
-typedef int cf_undo_verb_fn(struct cf_undo *undo, json_t *args, struct cf_outcome *out, struct kt_err *err);
-typedef cf_verb_fn cf_run_verb_fn;
+/* Returns an empty descriptor for a name that the table lacks, such as that of a step which the runner adds. */
+const struct cf_verb *cf_verb_find(const char *name);
+/* The same for a step in the document of a case. */
+const struct cf_verb *cf_verb_of(json_t *step);
 
-/* The `run` member of a verb's row. It calls the verb's function with its scope. */
-#define CF_VERB(name) cf_dispatch_##name
+/* Whether the verb of a step in a result has one of these flags. */
+static inline bool cf_step_row_has(json_t *step, unsigned flags)
+{
+	return cf_verb_find(cf_text(step, "verb"))->flags & flags;
+}
 
-#define CF_X(name, fn, scope, need, help) cf_##scope##_verb_fn fn; cf_verb_fn CF_VERB(name);
-CF_VERBS(CF_X)
-#undef CF_X
+/* Members that the subjects of several verbs have. */
+#define CF_CALL_MEMBERS "errorCode errorMessage "
+#define CF_RECORDS_MEMBERS \
+	"records(offset timestamp key(hex) value(hex) headers(key(hex) value(hex)) logAppendTime unreadable)"
+#define CF_BATCH_MEMBERS                                                                                    \
+	"baseOffset partitionLeaderEpoch attributes crcIsRight lastOffsetDelta baseTimestamp maxTimestamp " \
+	"producerId producerEpoch baseSequence count"
+#define CF_FETCHED_MEMBERS CF_RECORDS_MEMBERS " batches(magic crc " CF_BATCH_MEMBERS ")"
+#define CF_OBSERVATION_MEMBERS                                                                                 \
+	"(v call instance seq timeoutMs hangMs node id api apiKey apiVersion correlationId clientId listener " \
+	"principal address requestBytes responseBytes hasResponse queueNs serviceNs throttleTimeMs error "     \
+	"errorCount partitions(topic partition direction bytes records codec error duplicate counted partial))"
+#define CF_IN_PARTITIONS(members) "responses(partitions(" members "))"
 
-#define CF_X(name, fn, scope, need, help) extern const struct cf_arg cf_args_##name[];
-CF_VERBS(CF_X)
-#undef CF_X
+/* The verbs that other code calls for its own requests. */
+cf_session_verb_fn cf_verb_fetch, cf_verb_end_offset, cf_verb_alter;
+cf_verb_fn cf_verb_init, cf_verb_write, cf_verb_end, cf_verb_control;
 
 #endif

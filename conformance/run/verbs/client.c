@@ -23,7 +23,7 @@ enum { STAGE_TIMEOUTS = 6, STRICT_SCRAM_LEVEL = 20, MAX_STAGE_MS = 3600000, JAVA
  * SHORTEST_SESSION_MS may lose it by accident on a busy machine. */
 enum { CLIENT_BATCH_BYTES = 1000000, SHORTEST_SESSION_MS = 3000, KAFKA_MIN_SESSION_MS = 6000 };
 
-const struct cf_arg cf_args_client[] = {
+static const struct cf_arg client_args[] = {
 	{"application", CF_ARG_STR, false,
 	 "such as \"group\" (default: that of the case's workflow); it does the case's `task`"},
 	{"java", CF_ARG_BOOL, false, "true: use the client of --java-client instead of librdkafka"},
@@ -281,7 +281,7 @@ static void describe_failure(struct cf_outcome *out)
 	json_object_set(out->evidence, "api", json_object_get(out->subject, "api"));
 }
 
-int cf_verb_client(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_client(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	const struct cf_profile *profile = run->target->profile;
 	bool is_java = cf_flag(args, "java");
@@ -323,3 +323,14 @@ int cf_verb_client(struct cf_run *run, json_t *args, struct cf_outcome *out, str
 	json_decref(id);
 	return out->subject ? judge(&run->session, out, mismatch, err) : err->code;
 }
+
+const struct cf_verb cf_client_verb = {
+	.name = "client",
+	.help = "runs a test application on a real client",
+	.args = client_args,
+	.with_run = verb_client,
+	.flags = CF_VERB_NEEDS_EXPECT | CF_VERB_RUNS_CLIENT | CF_VERB_HIDES_CHANGES,
+	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT, CF_CALL_MEMBERS "records slowestStageMs stages(?)", NULL}),
+	.accesses = CF_ACCESSES({KW_API_Produce, CF_TOPIC, "topic", "Write", true},
+				{KW_API_JoinGroup, CF_GROUP, "topic", "Read", true}),
+};

@@ -16,7 +16,7 @@
 
 enum { RESOURCE_TOPIC = 2, WAIT = 60000, POLL = 100, OK = 200, CONFLICT = 409 };
 
-const struct cf_arg cf_args_compact[] = {
+static const struct cf_arg compact_args[] = {
 	{"topic", CF_ARG_STR, true, "the topic, which must have min.cleanable.dirty.ratio=1"},
 	{"partition", CF_ARG_INT, false, "partition index (default: 0)"},
 	{"gone", CF_ARG_INT, true, "offset of a record that compaction will remove"},
@@ -170,7 +170,7 @@ static int await_cleaner(struct cf_session *session, json_t *args, int64_t ms, s
 		       (long long)ms / 1000);
 }
 
-int cf_verb_compact(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_compact(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	const char *topic = json_string_value(json_object_get(args, "topic"));
 	json_t *wait = json_object_get(args, "timeoutMs");
@@ -186,3 +186,20 @@ int cf_verb_compact(struct cf_session *session, json_t *args, struct cf_outcome 
 	}
 	return err->code;
 }
+
+static void compact_accesses(json_t *args, cf_access_fn *visit, void *arg)
+{
+	visit(arg, &(struct cf_access){CF_CONTROL, CF_TOPIC, cf_text(args, "topic"), "Alter", true});
+}
+
+const struct cf_verb cf_compact_verb = {
+	.name = "compact",
+	.help = "triggers or waits for log compaction",
+	.args = compact_args,
+	.with_session = verb_compact,
+	.flags = CF_VERB_NEEDS_EXPECT | CF_VERB_REMOVES_RECORDS,
+	.event = CF_EVENT_COMPACTION,
+	.subjects = CF_SUBJECTS({CF_RESPONSE, CF_IN_PARTITIONS("gone " CF_FETCHED_MEMBERS), NULL}),
+	.accesses = CF_ACCESSES({KW_API_IncrementalAlterConfigs, CF_TOPIC, "topic", "AlterConfigs", true}),
+	.control_accesses = compact_accesses,
+};

@@ -7,7 +7,7 @@
 
 enum { INCREMENTAL_ALTER_CONFIGS = 44, DESCRIBE_CONFIGS = 32 };
 
-const struct cf_arg cf_args_alter[] = {
+static const struct cf_arg alter_args[] = {
 	{"resource", CF_ARG_STR, true,
 	 "the config resource: \"topic:NAME\", \"broker:ID\", \"broker:\" (all brokers), \"group:ID\" or "
 	 "\"client-metrics:NAME\""},
@@ -21,7 +21,7 @@ const struct cf_arg cf_args_alter[] = {
 	{0},
 };
 
-const struct cf_arg cf_args_describe[] = {
+static const struct cf_arg describe_args[] = {
 	{"resource", CF_ARG_STR, true, "the config resource, in the same format as for `alter`"},
 	{"keys", CF_ARG_ARRAY, false, "the configs to describe (default: all)"},
 	CF_VERSION_ARG,
@@ -89,7 +89,7 @@ int cf_verb_alter(struct cf_session *session, json_t *args, struct cf_outcome *o
 	return err->code;
 }
 
-int cf_verb_describe(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_describe(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	struct cf_link *link = cf_session_link(session, "broker", NULL, err);
 	json_t *keys = json_object_get(args, "keys");
@@ -105,3 +105,33 @@ int cf_verb_describe(struct cf_session *session, json_t *args, struct cf_outcome
 	cf_outcome_select(out, "results[0]");
 	return err->code;
 }
+
+static void alter_accesses(json_t *args, cf_access_fn *visit, void *arg)
+{
+	cf_config_access(KW_API_IncrementalAlterConfigs, args, visit, arg);
+}
+
+const struct cf_verb cf_alter_verb = {
+	.name = "alter",
+	.help = "sends IncrementalAlterConfigs for one resource",
+	.args = alter_args,
+	.with_session = cf_verb_alter,
+	.flags = CF_VERB_NEEDS_EXPECT,
+	.event = CF_EVENT_CONFIG,
+	.more_accesses = alter_accesses,
+};
+
+static void describe_accesses(json_t *args, cf_access_fn *visit, void *arg)
+{
+	cf_config_access(KW_API_DescribeConfigs, args, visit, arg);
+}
+
+const struct cf_verb cf_describe_verb = {
+	.name = "describe",
+	.help = "sends DescribeConfigs for one resource",
+	.args = describe_args,
+	.with_session = verb_describe,
+	.flags = CF_VERB_NEEDS_EXPECT | CF_VERB_HAS_API,
+	.api = KW_API_DescribeConfigs,
+	.more_accesses = describe_accesses,
+};

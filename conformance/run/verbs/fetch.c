@@ -15,7 +15,7 @@ enum { LATEST_OFFSET = -1 };
 /* Bytes that the further answers of toEnd may have. */
 enum { REST_MAX = 32 << 20 };
 
-const struct cf_arg cf_args_fetch[] = {
+static const struct cf_arg fetch_args[] = {
 	{"topic", CF_ARG_STR, true, "name of the topic"},
 	{"partition", CF_ARG_INT, false, "partition index (default: 0)"},
 	{"offset", CF_ARG_INT, true, "first offset to fetch"},
@@ -29,7 +29,7 @@ const struct cf_arg cf_args_fetch[] = {
 	{0},
 };
 
-const struct cf_arg cf_args_endOffset[] = {
+static const struct cf_arg end_offset_args[] = {
 	{"topic", CF_ARG_STR, true, "name of the topic"},
 	{"partition", CF_ARG_INT, false, "partition index (default: 0)"},
 	{"isolationLevel", CF_ARG_INT, false, "isolation level: 0 for read_uncommitted (default), 1 for "
@@ -292,3 +292,24 @@ int cf_verb_end_offset(struct cf_session *session, json_t *args, struct cf_outco
 			  (long long)partition_arg(args));
 	return err->code;
 }
+
+const struct cf_verb cf_fetch_verb = {
+	.name = "fetch",
+	.help = "fetches and decodes one partition's records",
+	.args = fetch_args,
+	.with_session = cf_verb_fetch,
+	.flags = CF_VERB_NEEDS_EXPECT | CF_VERB_HAS_API | CF_VERB_READS_LOG,
+	.api = KW_API_Fetch,
+	.subjects = CF_SUBJECTS({CF_RESPONSE, CF_IN_PARTITIONS(CF_FETCHED_MEMBERS), NULL}),
+	.accesses = CF_ACCESSES({KW_API_Fetch, CF_TOPIC, "topic", "Read", false}),
+};
+
+const struct cf_verb cf_end_offset_verb = {
+	.name = "endOffset",
+	.help = "reads the log end offset, to check for appended records",
+	.args = end_offset_args,
+	.with_session = cf_verb_end_offset,
+	.flags = CF_VERB_NEEDS_EXPECT | CF_VERB_HAS_API | CF_VERB_READS_LOG,
+	.api = KW_API_ListOffsets,
+	.accesses = CF_ACCESSES({KW_API_ListOffsets, CF_TOPIC, "topic", "Describe", false}),
+};

@@ -9,7 +9,7 @@
 
 enum { FRAME_MAX = 100 << 20 };
 
-const struct cf_arg cf_args_frame[] = {
+static const struct cf_arg frame_args[] = {
 	{"hex", CF_ARG_STR, true, "the recorded frame in hex, including its size field; spaces are ignored"},
 	{"edits", CF_ARG_EDITS, false,
 	 "byte-level edits of the frame (see docs/reference/records.md); offset 0 is the start of the size field"},
@@ -47,7 +47,7 @@ static json_t *all_edits(json_t *args)
 	return edits;
 }
 
-int cf_verb_frame(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_frame(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	const char *topic = json_string_value(json_object_get(args, "topic")),
 		   *at = json_string_value(json_object_get(args, "at"));
@@ -75,3 +75,13 @@ out:
 	json_decref(edits);
 	return err->code;
 }
+
+const struct cf_verb cf_frame_verb = {
+	.name = "frame",
+	.help = "sends a recorded request with its topics renamed",
+	.args = frame_args,
+	.with_session = verb_frame,
+	.flags = CF_VERB_NEEDS_EXPECT | CF_VERB_HAS_API,
+	.api = KW_API_Produce,
+	.accesses = CF_ACCESSES({KW_API_Produce, CF_TOPIC, "topic", "Write", true}),
+};

@@ -6,7 +6,7 @@
 #include "lib/wire/acl.h"
 #include "lib/wire/errors.h"
 
-const struct cf_arg cf_args_grant[] = {
+static const struct cf_arg grant_args[] = {
 	{"acls", CF_ARG_ARRAY, true,
 	 "ACLs as in a fakebroker's scenario; the default principal is the unprivileged one"},
 	{0},
@@ -87,7 +87,7 @@ static void replace(struct cf_undo *undo, json_t *acls, struct cf_outcome *out, 
 	out->subject = json_pack("{s:i, s:s}", "errorCode", rejection, "errorMessage", why.text);
 }
 
-int cf_verb_grant(struct cf_undo *undo, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_grant(struct cf_undo *undo, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	char why[500];
 	json_t *acls;
@@ -103,3 +103,13 @@ int cf_verb_grant(struct cf_undo *undo, json_t *args, struct cf_outcome *out, st
 	json_decref(acls);
 	return err->code;
 }
+
+const struct cf_verb cf_grant_verb = {
+	.name = "grant",
+	.help = "replaces the ACLs of the case; deleted after the case",
+	.args = grant_args,
+	.with_undo = verb_grant,
+	.flags = CF_VERB_USES_UNPRIVILEGED,
+	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT, CF_CALL_MEMBERS, NULL}),
+	.accesses = CF_ACCESSES({KW_API_CreateAcls, CF_CLUSTER, "", "Alter", false}),
+};

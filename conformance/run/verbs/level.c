@@ -8,7 +8,7 @@
 /* Kafka's metadata is the same at these levels, so a cluster can move freely among them. */
 enum { FIRST_FREE_LEVEL = 23, LAST_FREE_LEVEL = 29 };
 
-const struct cf_arg cf_args_level[] = {
+static const struct cf_arg level_args[] = {
 	{"to", CF_ARG_INT, true, "level"},
 	{"staticConfigs", CF_ARG_STR, false,
 	 "\"kept\": go to a later level if the controller keeps static configs only from there; \"checked\": the "
@@ -46,7 +46,7 @@ static int choose(const struct cf_target *target, bool needs_rule, int *level, j
 	return 0;
 }
 
-int cf_verb_level(struct cf_undo *undo, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_level(struct cf_undo *undo, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	json_t *config = json_object_get(undo->session->target->profile->names, "mv.broker-config");
 	const char *statics = cf_text(args, "staticConfigs");
@@ -64,3 +64,12 @@ int cf_verb_level(struct cf_undo *undo, json_t *args, struct cf_outcome *out, st
 	cf_session_set(undo->session, "level", json_integer(level));
 	return 0;
 }
+
+const struct cf_verb cf_level_verb = {
+	.name = "level",
+	.help = "changes metadata.version; restored after the case",
+	.args = level_args,
+	.with_undo = verb_level,
+	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT, "next config", NULL}),
+	.accesses = CF_ACCESSES({KW_API_UpdateFeatures, CF_CLUSTER, "", "Alter", true}),
+};

@@ -16,13 +16,13 @@
 
 enum { POLL_MS = 20 };
 
-const struct cf_arg cf_args_observing[] = {
+static const struct cf_arg observing_args[] = {
 	{"class", CF_ARG_STR, false,
 	 "the observers to configure (default: the observer that writes the observation file)"},
 	{0},
 };
 
-const struct cf_arg cf_args_observed[] = {
+static const struct cf_arg observed_args[] = {
 	{"call", CF_ARG_STR, false, "select only this observer callback: configure, observe_produce, record, close"},
 	{"instance", CF_ARG_STR, false, "select only calls to this observer instance"},
 	{"api", CF_ARG_STR, false, "select only observed requests of this API"},
@@ -172,7 +172,7 @@ static json_t *journal_class(const struct cf_target *target)
 	return json_object_get(target->profile->names, JOURNAL);
 }
 
-int cf_verb_observing(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_observing(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	json_t *class = json_object_get(args, "class"), *alter;
 	int64_t from = size_of(run->target->observations);
@@ -198,7 +198,7 @@ int cf_verb_observing(struct cf_run *run, json_t *args, struct cf_outcome *out, 
 
 /* ---- observed ---- */
 
-int cf_verb_observed(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_observed(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	const char *file = run->target->observations;
 	json_t *lines = json_array(), *first, *last;
@@ -219,3 +219,31 @@ int cf_verb_observed(struct cf_run *run, json_t *args, struct cf_outcome *out, s
 	json_decref(lines);
 	return err->code;
 }
+
+const struct cf_verb cf_observing_verb = {
+	.name = "observing",
+	.help = "configures the observer that writes the observation file",
+	.args = observing_args,
+	.with_run = verb_observing,
+	.flags = CF_VERB_NEEDS_EXPECT | CF_VERB_NEEDS_OBSERVER,
+	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT, CF_CALL_MEMBERS, NULL}),
+	.accesses = CF_ACCESSES({KW_API_IncrementalAlterConfigs, CF_CLUSTER, "class", "AlterConfigs", true}),
+};
+
+static const char *observed_symptom(const char *field, json_t *subject)
+{
+	if (cf_integer(subject, "n", 0) == 0)
+		return "the observer is not called";
+	return strcmp(field, "n") == 0 ? "the observer is called too often or too rarely"
+				       : "the observer gets wrong data, or its calls in a wrong order";
+}
+
+const struct cf_verb cf_observed_verb = {
+	.name = "observed",
+	.help = "reads the observer calls recorded since the `observing` step",
+	.args = observed_args,
+	.with_run = verb_observed,
+	.flags = CF_VERB_NEEDS_EXPECT | CF_VERB_OBSERVES | CF_VERB_NEEDS_OBSERVER,
+	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT, "n first" CF_OBSERVATION_MEMBERS " last" CF_OBSERVATION_MEMBERS " lines" CF_OBSERVATION_MEMBERS, NULL}),
+	.symptom = observed_symptom,
+};

@@ -11,7 +11,7 @@
 #define CLIENT_ADDRESS "127.0.0.2"
 #define CLIENT_ID CF_CLIENT_ID "-address"
 
-const struct cf_arg cf_args_observedAddress[] = {{0}};
+static const struct cf_arg observed_address_args[] = {{0}};
 
 static int send_request(const struct cf_target *target, struct kt_err *err)
 {
@@ -47,7 +47,7 @@ static void check_address(const struct cf_target *target, const char *address, s
 			address);
 }
 
-int cf_verb_observed_address(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_observed_address(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	json_t *filter = json_pack("{s:s, s:s}", "call", "record", "clientId", CLIENT_ID), *lines = json_array();
 
@@ -66,3 +66,12 @@ int cf_verb_observed_address(struct cf_run *run, json_t *args, struct cf_outcome
 	json_decref(filter);
 	return err->code;
 }
+
+const struct cf_verb cf_observed_address_verb = {
+	.name = "observedAddress",
+	.help = "checks the client address that the observer gets",
+	.args = observed_address_args,
+	.with_run = verb_observed_address,
+	.flags = CF_VERB_OBSERVES | CF_VERB_NEEDS_OBSERVER,
+	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT, "lines" CF_OBSERVATION_MEMBERS, NULL}),
+};

@@ -12,7 +12,7 @@
 
 enum { TEXT_SIZE = 400 };
 
-const struct cf_arg cf_args_observedAll[] = {{0}};
+static const struct cf_arg observed_all_args[] = {{0}};
 
 /* Where a message has its partitions. */
 struct carrier {
@@ -172,7 +172,7 @@ static void compare(const struct cf_run *run, json_t *lines, json_t *taken, stru
 				cf_integer(item, "correlationId", 0));
 }
 
-int cf_verb_observed_all(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_observed_all(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	json_t *filter = json_pack("{s:s, s:s}", "call", "record", "clientId", CF_CLIENT_ID);
 	json_t *lines = json_array(), *taken = json_array();
@@ -192,3 +192,12 @@ int cf_verb_observed_all(struct cf_run *run, json_t *args, struct cf_outcome *ou
 	json_decref(taken);
 	return err->code;
 }
+
+const struct cf_verb cf_observed_all_verb = {
+	.name = "observedAll",
+	.help = "checks that each request of the case has reached the observer",
+	.args = observed_all_args,
+	.with_run = verb_observed_all,
+	.flags = CF_VERB_OBSERVES | CF_VERB_NEEDS_OBSERVER,
+	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT, "requests observed", NULL}),
+};

@@ -6,7 +6,7 @@
 
 enum { LONGEST_TIMEOUT_MS = 3600000 };
 
-const struct cf_arg cf_args_observedLife[] = {
+static const struct cf_arg observed_life_args[] = {
 	{"topic", CF_ARG_STR, true, "check the observer instances that saw a request for this topic"},
 	{"requests", CF_ARG_INT, false, "the least number of requests of a restart's traffic that they must have seen"},
 	{"hangs", CF_ARG_BOOL, false, "true: their close() hangs, and the broker must not wait for it"},
@@ -76,7 +76,7 @@ static json_int_t check_instance(json_t *lines, json_t *instance, bool hangs, st
 	return life.requests;
 }
 
-int cf_verb_observed_life(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_observed_life(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	json_t *lines = json_array(), *on_topic = json_array(), *instances = json_array(), *item;
 	json_int_t requests = 0;
@@ -103,3 +103,12 @@ int cf_verb_observed_life(struct cf_run *run, json_t *args, struct cf_outcome *o
 	json_decref(on_topic);
 	return err->code;
 }
+
+const struct cf_verb cf_observed_life_verb = {
+	.name = "observedLife",
+	.help = "checks an observer's calls from configure() to close()",
+	.args = observed_life_args,
+	.with_run = verb_observed_life,
+	.flags = CF_VERB_OBSERVES | CF_VERB_NEEDS_OBSERVER,
+	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT, "instances(?) requests", NULL}),
+};

@@ -3,13 +3,13 @@
 
 #include "conformance/run/verbs/verbs.h"
 
-const struct cf_arg cf_args_probe[] = {
+static const struct cf_arg probe_args[] = {
 	{"on", CF_ARG_STR, false, "the connection to send the follow-up request on: \"same\" (default) or \"new\""},
 	{"to", CF_ARG_STR, false, "\"broker\" (default) or \"controller\""},
 	{0},
 };
 
-int cf_verb_probe(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_probe(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	const char *on = json_string_value(json_object_get(args, "on")),
 		   *to = json_string_value(json_object_get(args, "to"));
@@ -34,3 +34,10 @@ int cf_verb_probe(struct cf_session *session, json_t *args, struct cf_outcome *o
 	return out->answered ? 0 : kt_fail(err, KT_ECLOSED,
 					   "the broker no longer responds to a valid follow-up request");
 }
+
+const struct cf_verb cf_probe_verb = {
+	.name = "probe",
+	.help = "checks that the broker still responds to a valid request",
+	.args = probe_args,
+	.with_session = verb_probe,
+};

@@ -3,7 +3,7 @@
 
 enum { ACKS_ALL = -1 };
 
-const struct cf_arg cf_args_produce[] = {
+static const struct cf_arg produce_args[] = {
 	{"topic", CF_ARG_STR, true, "name of the topic"},
 	{"partition", CF_ARG_INT, false, "partition index (default: 0)"},
 	{"ifPresent", CF_ARG_BOOL, false, "true: skip the step if an auto-created topic lacks the partition"},
@@ -17,7 +17,7 @@ const struct cf_arg cf_args_produce[] = {
 	{0},
 };
 
-int cf_verb_produce(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_produce(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	json_int_t partition = cf_integer(args, "partition", 0), acks = cf_integer(args, "acks", ACKS_ALL);
 	const char *topic = cf_text(args, "topic");
@@ -46,3 +46,13 @@ int cf_verb_produce(struct cf_session *session, json_t *args, struct cf_outcome 
 	cf_outcome_select(out, "responses[name=%s].partitionResponses[index=%lld]", topic, (long long)partition);
 	return err->code;
 }
+
+const struct cf_verb cf_produce_verb = {
+	.name = "produce",
+	.help = "sends a Produce request with valid or invalid batches for one partition",
+	.args = produce_args,
+	.with_session = verb_produce,
+	.flags = CF_VERB_NEEDS_EXPECT | CF_VERB_HAS_API,
+	.api = KW_API_Produce,
+	.accesses = CF_ACCESSES({KW_API_Produce, CF_TOPIC, "topic", "Write", true}),
+};

@@ -3,7 +3,7 @@
 
 enum { MOST = 8 };
 
-const struct cf_arg cf_args_race[] = {
+static const struct cf_arg race_args[] = {
 	{"requests", CF_ARG_ARRAY, true, "up to 8 concurrent requests, each with the arguments of a `send` step"},
 	{0},
 };
@@ -30,7 +30,7 @@ static json_t *answer_of(struct cf_request *request, struct cf_outcome *out, str
 	return answer;
 }
 
-int cf_verb_race(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_race(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	json_t *list = json_object_get(args, "requests"), *answers;
 	struct cf_request requests[MOST] = {0};
@@ -60,3 +60,22 @@ int cf_verb_race(struct cf_session *session, json_t *args, struct cf_outcome *ou
 	}
 	return err->code;
 }
+
+static void race_accesses(json_t *args, cf_access_fn *visit, void *arg)
+{
+	json_t *request;
+	size_t i;
+
+	json_array_foreach(json_object_get(args, "requests"), i, request)
+		cf_send_access(request, visit, arg);
+}
+
+const struct cf_verb cf_race_verb = {
+	.name = "race",
+	.help = "sends several requests concurrently",
+	.args = race_args,
+	.with_session = verb_race,
+	.flags = CF_VERB_NEEDS_EXPECT | CF_VERB_RACES,
+	.subjects = CF_SUBJECTS({CF_RESPONSES, "answers(@)", NULL}),
+	.more_accesses = race_accesses,
+};

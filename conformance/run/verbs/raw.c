@@ -7,7 +7,7 @@
 #include "lib/client/login.h"
 #include "lib/text/base64.h"
 
-const struct cf_arg cf_args_raw[] = {
+static const struct cf_arg raw_args[] = {
 	{"hex", CF_ARG_STR, true, "the bytes in hex; spaces are ignored"},
 	{"size", CF_ARG_BOOL, false, "prepend the correct frame size"},
 	{"first", CF_ARG_BOOL, false, "send the bytes as the first of a new connection, which then ends; not with TLS "
@@ -85,7 +85,7 @@ static int connect_again(struct cf_link *link, struct kt_err *err)
 	return kc_connect(link->host, link->port, CF_CLIENT_ID, kc_now_ms() + link->timeout, &link->conn, err);
 }
 
-int cf_verb_raw(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_raw(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	json_t *answers = json_object_get(args, "answers");
 	struct cf_link *link = cf_session_link(session, json_string_value(json_object_get(args, "to")), NULL, err);
@@ -112,3 +112,12 @@ out:
 	kw_buf_fini(&buf);
 	return err->code;
 }
+
+const struct cf_verb cf_raw_verb = {
+	.name = "raw",
+	.help = "sends raw bytes",
+	.args = raw_args,
+	.with_session = verb_raw,
+	.flags = CF_VERB_NEEDS_EXPECT,
+	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT, "correlationIds", "answers"}),
+};

@@ -5,7 +5,7 @@
 #include "conformance/run/verbs/stored.h"
 #include "conformance/run/verbs/verbs.h"
 
-const struct cf_arg cf_args_receive[] = {
+static const struct cf_arg receive_args[] = {
 	{"at", CF_ARG_PATH, false, "path of the part of the response that the expectation checks"},
 	{"waitMs", CF_ARG_INT, false,
 	 "time to wait for the response, in ms; if none arrives, the request stays pending"},
@@ -14,7 +14,7 @@ const struct cf_arg cf_args_receive[] = {
 	{0},
 };
 
-int cf_verb_receive(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_receive(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	struct cf_pending *oldest = session->pending, *end = session->pending + session->npending;
 	struct cf_link *link;
@@ -46,3 +46,13 @@ int cf_verb_receive(struct cf_session *session, json_t *args, struct cf_outcome 
 			out->fate = CF_NO_CONNECTION;
 	return err->code;
 }
+
+const struct cf_verb cf_receive_verb = {
+	.name = "receive",
+	.help = "reads the response to a request that `send` left pending",
+	.args = receive_args,
+	.with_session = verb_receive,
+	.flags = CF_VERB_NEEDS_EXPECT,
+	.subjects = CF_SUBJECTS({CF_RESPONSE, CF_IN_PARTITIONS("appended(records " CF_BATCH_MEMBERS ")"), "stored"},
+				{CF_RESPONSE, CF_IN_PARTITIONS("nextOffset batchCount " CF_RECORDS_MEMBERS), "decode"}),
+};

@@ -8,7 +8,7 @@
 enum { BROKER_REGISTRATION = 62, FIRST_ZK = 1, FIRST_LOG_DIRS = 2, FIRST_EPOCH = 3, KAFKAS_LATEST = 4,
        STATIC_CONFIGS = 5 };
 
-const struct cf_arg cf_args_register[] = {
+static const struct cf_arg register_args[] = {
 	{"brokerId", CF_ARG_ANY, false, "broker id to register (default: an unused id)"},
 	{"incarnationId", CF_ARG_STR, false, "incarnation id (default: a random UUID)"},
 	{"features", CF_ARG_OBJECT, false,
@@ -127,7 +127,7 @@ static void remember(struct cf_undo *undo, json_t *id, json_t *answer)
 	cf_journal_save(undo, NULL);
 }
 
-int cf_verb_register(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_register(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	struct cf_link *link = cf_session_link(&run->session, "controller", NULL, err);
 	int max = json_object_get(args, "staticConfigs") ? STATIC_CONFIGS : KAFKAS_LATEST, version;
@@ -156,3 +156,13 @@ int cf_verb_register(struct cf_run *run, json_t *args, struct cf_outcome *out, s
 	json_decref(body);
 	return err->code;
 }
+
+const struct cf_verb cf_register_verb = {
+	.name = "register",
+	.help = "registers a broker, which is unregistered after the case",
+	.args = register_args,
+	.with_run = verb_register,
+	.flags = CF_VERB_NEEDS_EXPECT,
+	.accesses = CF_ACCESSES({KW_API_BrokerRegistration, CF_CLUSTER, "", "ClusterAction", true},
+				{KW_API_UnregisterBroker, CF_CLUSTER, "", "Alter", true}),
+};

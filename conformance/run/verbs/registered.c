@@ -8,7 +8,7 @@
 #include "conformance/run/session/reads.h"
 #include "conformance/run/verbs/verbs.h"
 
-const struct cf_arg cf_args_registered[] = {
+static const struct cf_arg registered_args[] = {
 	{"brokerId", CF_ARG_INT, false, "id of the broker (default: the tested one)"},
 	{"secret", CF_ARG_STR, false, "text to look for in everything that the controller has stored"},
 	{0},
@@ -60,7 +60,7 @@ static bool may_store_elsewhere(const struct cf_session *session)
 	       cf_integer(session->vars, "level", 0) < target->max_level;
 }
 
-int cf_verb_registered(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_registered(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	json_int_t broker = cf_integer(args, "brokerId", run->target->broker_id);
 	json_t *values = json_object(), *configs, *config;
@@ -89,3 +89,12 @@ int cf_verb_registered(struct cf_run *run, json_t *args, struct cf_outcome *out,
 	json_decref(configs);
 	return err->code;
 }
+
+const struct cf_verb cf_registered_verb = {
+	.name = "registered",
+	.help = "reads the static configs that the controller has stored",
+	.args = registered_args,
+	.with_run = verb_registered,
+	.flags = CF_VERB_NEEDS_EXPECT,
+	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT, "leaks values(*) defaults", NULL}),
+};

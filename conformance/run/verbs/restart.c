@@ -17,7 +17,7 @@
 
 enum { CLIENTS = 4, FIRST_RESPONSES = 2, PAUSE_MS = 1 };
 
-const struct cf_arg cf_args_restart[] = {
+static const struct cf_arg restart_args[] = {
 	{"set", CF_ARG_OBJECT, false,
 	 "map of static configs to values, which override the broker's original configuration"},
 	{"validator", CF_ARG_STR, false,
@@ -181,7 +181,7 @@ static int restart(struct cf_run *run, json_t *args, json_t *configs, struct cf_
 	return 0;
 }
 
-int cf_verb_restart(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_restart(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	json_t *configs = json_object();
 	char missing[500];
@@ -196,3 +196,23 @@ int cf_verb_restart(struct cf_run *run, json_t *args, struct cf_outcome *out, st
 	json_decref(configs);
 	return err->code;
 }
+
+static const char *restart_symptom(const char *field, json_t *subject)
+{
+	if (strcmp(field, "shutdown") == 0)
+		return "the broker crashes or hangs at shutdown with the case's plugin";
+	return *cf_text(subject, "failure") ? "the broker does not restart with the case's plugin or config"
+					    : "the broker starts with a config that must keep it from starting";
+}
+
+const struct cf_verb cf_restart_verb = {
+	.name = "restart",
+	.help = "restarts the broker with other static configs; restored after the case",
+	.args = restart_args,
+	.with_run = verb_restart,
+	.flags = CF_VERB_NEEDS_EXPECT | CF_VERB_REMOVES_RECORDS | CF_VERB_HIDES_CHANGES | CF_VERB_RESTARTS_NODE,
+	.event = CF_EVENT_RESTART,
+	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT, "failure shutdown responses", NULL}),
+	.symptom = restart_symptom,
+	.accesses = CF_ACCESSES({CF_RESTART, CF_CLUSTER, "", "DescribeConfigs", true}),
+};

@@ -6,7 +6,7 @@
 #include "conformance/run/verbs/stored.h"
 #include "conformance/run/verbs/verbs.h"
 
-const struct cf_arg cf_args_send[] = {
+static const struct cf_arg send_args[] = {
 	{"api", CF_ARG_STR, true, "name of the Kafka API, such as \"CreateTopics\""},
 	CF_VERSION_ARG,
 	{"body", CF_ARG_OBJECT, true, "the request as JSON"},
@@ -125,7 +125,18 @@ int cf_send_and_receive(struct cf_session *session, struct cf_send_options optio
 	return err->code;
 }
 
-int cf_verb_send(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_send(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	return cf_send_and_receive(session, session->current->options, args, out, err);
 }
+
+const struct cf_verb cf_send_verb = {
+	.name = "send",
+	.help = "sends any request, with its body given as JSON",
+	.args = send_args,
+	.with_session = verb_send,
+	.flags = CF_VERB_NEEDS_EXPECT | CF_VERB_TAKES_REQUEST,
+	.subjects = CF_SUBJECTS({CF_RESPONSE, CF_IN_PARTITIONS("appended(records " CF_BATCH_MEMBERS ")"), "stored"},
+				{CF_RESPONSE, CF_IN_PARTITIONS("nextOffset batchCount " CF_RECORDS_MEMBERS), "decode"}),
+	.more_accesses = cf_send_access,
+};

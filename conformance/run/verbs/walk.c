@@ -12,7 +12,7 @@
 enum { UPGRADE = 1, SAFE_DOWNGRADE = 2, UNSAFE_DOWNGRADE = 3, SHOWN = 10, ILLEGAL = KW_ERR_INVALID_CONFIG,
        INVALID = KW_ERR_INVALID_UPDATE_VERSION };
 
-const struct cf_arg cf_args_walk[] = {
+static const struct cf_arg walk_args[] = {
 	{"to", CF_ARG_INT, true, "the highest metadata.version level to upgrade to and test"},
 	{"changes", CF_ARG_ARRAY, true,
 	 "metadata.version levels that changed the metadata format, so a downgrade across them must fail"},
@@ -234,7 +234,7 @@ static int go_all_the_way(struct walk *walk, int last, struct kt_err *err)
 	return 0;
 }
 
-int cf_verb_walk(struct cf_undo *undo, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int verb_walk(struct cf_undo *undo, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	struct walk walk = {.undo = undo, .link = cf_session_link(undo->session, "broker", NULL, err),
 			    .changes = json_object_get(args, "changes"), .illegal = json_object_get(args, "illegal")};
@@ -257,3 +257,13 @@ int cf_verb_walk(struct cf_undo *undo, json_t *args, struct cf_outcome *out, str
 	out->evidence = json_pack("{s:O, s:O}", "request", args, "response", out->subject);
 	return err->code;
 }
+
+const struct cf_verb cf_walk_verb = {
+	.name = "walk",
+	.help = "tries every metadata.version change from each level",
+	.args = walk_args,
+	.with_undo = verb_walk,
+	.flags = CF_VERB_NEEDS_EXPECT,
+	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT, "levels asked surprises(?) otherWords(?)", NULL}),
+	.accesses = CF_ACCESSES({KW_API_UpdateFeatures, CF_CLUSTER, "", "Alter", true}),
+};

@@ -70,7 +70,7 @@ static bool is_unimplemented(struct cf_run *run, const struct cf_outcome *out, e
 	const struct cf_case *cas = run->instance->cas;
 	json_t *named = json_object_get(out->subject, "wrongKinds");
 
-	if ((strcmp(cas->family, "records") != 0 && strcmp(cas->family, "configs") != 0) ||
+	if (!(cas->family_flags & CF_FAMILY_RULES) ||
 	    (kind != CF_KIND_ACCEPTED && kind != CF_KIND_INVALID_CONFIG && kind != CF_KIND_REJECTED))
 		return false;
 	if (cf_traits_set_config(&cas->traits, "compression.type") &&

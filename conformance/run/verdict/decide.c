@@ -71,7 +71,7 @@ static bool may_shorten_retention(const struct cf_case *cas, const struct cf_tar
 					   "setting:log.retention.hours>=0", "setting:log.retention.hours<=168"};
 	char why[500];
 
-	if (strcmp(cas->family, "aged") != 0 || !cf_case_changes_cluster(cas))
+	if (!(cas->family_flags & CF_FAMILY_NEEDS_RETENTION) || !cf_case_changes_cluster(cas))
 		return false;
 	for (size_t i = 0; i < sizeof safe / sizeof *safe; i++)
 		if (!cf_target_has(target, safe[i], why, sizeof why))
@@ -81,7 +81,7 @@ static bool may_shorten_retention(const struct cf_case *cas, const struct cf_tar
 
 bool cf_storm_is_withheld(const struct cf_case *cas, const struct cf_target *target)
 {
-	return !target->cluster_wide && !target->is_own && cf_steps_have_verb(&cas->steps, "storm");
+	return !target->cluster_wide && !target->is_own && cf_case_has(cas, CF_VERB_LOADS_BROKER);
 }
 
 static struct cf_judgement check_needs(const struct cf_instance *instance, const struct cf_target *target)
@@ -195,7 +195,7 @@ static bool shows_access(const struct cf_step *step, int error)
 static bool is_about_config_levels(const struct cf_case *cas)
 {
 	for (size_t i = 0; i < cas->nrequirements; i++)
-		if (strncmp(cas->requirements[i]->id, "mvconfig.", strlen("mvconfig.")) == 0)
+		if (cf_family_flags(cas->requirements[i]->id) & CF_FAMILY_CONFIG_LEVELS)
 			return true;
 	return false;
 }
@@ -246,7 +246,7 @@ void cf_name_failure(const struct cf_run *run, const struct cf_step *step, struc
 	if (consequence && !is_beside_subject(step, j, consequence) && is_replaceable(j, consequence))
 		j->kind = consequence;
 	/* Where a broker may differ from Kafka, only the ledger can tell that data is wrong. */
-	if (cf_case_level(cas) >= CF_MAY && cf_kind_is_wrong_data(j->kind) && step->verb->need_expect)
+	if (cf_case_level(cas) >= CF_MAY && cf_kind_is_wrong_data(j->kind) && cf_step_has(step, CF_VERB_NEEDS_EXPECT))
 		j->kind = j->kind == CF_KIND_INVALID_RECORDS && strcmp(j->field, "errorCode") == 0
 				  ? CF_KIND_ACCEPTED
 				  : CF_KIND_WRONG_VALUE;

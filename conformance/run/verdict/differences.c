@@ -6,7 +6,6 @@
 #include "conformance/base/vars.h"
 #include "conformance/run/result/row_view.h"
 #include "conformance/run/session/ledgers.h"
-#include "conformance/run/session/verb_table.h"
 #include "conformance/run/verdict/acceptance.h"
 #include "conformance/run/result/entry.h"
 #include "conformance/run/verdict/obstacles.h"
@@ -126,7 +125,7 @@ static struct cf_finding find_damage(struct cf_run *run, const struct cf_judgeme
 static void read_damage(struct cf_run *run, const struct cf_step *step, const struct cf_outcome *out,
 			struct cf_judgement *j)
 {
-	bool expects_records = j->is_about_records && step->verb->run == CF_VERB(fetch) && step->nalternatives &&
+	bool expects_records = j->is_about_records && cf_verb_api(step->verb) == KW_API_Fetch && step->nalternatives &&
 			       cf_case_level(run->instance->cas) < CF_MAY;
 	struct cf_suspicion miss = expects_records ? find_miss(run, step, out) : run->session.current->suspicion;
 	size_t used = strlen(j->reason);
@@ -141,7 +140,7 @@ static void read_damage(struct cf_run *run, const struct cf_step *step, const st
 	j->kind = j->found_as = damage.kind;
 	j->obstacle = CF_NO_OBSTACLE;
 	snprintf(j->changed_part, sizeof j->changed_part, "%s", damage.part ? damage.part : "");
-	if (!step->verb->need_expect)
+	if (!cf_step_has(step, CF_VERB_NEEDS_EXPECT))
 		j->field[0] = '\0';
 	if (!run->session.current->suspicion.missed)
 		snprintf(j->reason + used, sizeof j->reason - used, "%s%s", used ? "; " : "", damage.text);
@@ -158,7 +157,7 @@ void cf_consult_ledger(struct cf_run *run, const struct cf_step *step, const str
 		found->kind = found->found_as = CF_KIND_RETRY_OFFSET;
 	if (is_deviant && found->kind != CF_KIND_UNAUTHORIZED &&
 	    (found->is_about_records || found->kind == CF_KIND_RETRY_OFFSET ||
-	     (step->verb->need_expect && run->session.current->has_acknowledged)))
+	     (cf_step_has(step, CF_VERB_NEEDS_EXPECT) && run->session.current->has_acknowledged)))
 		read_damage(run, step, out, found);
 	/* The case's expectations do not allow for that copy, but the ledger does, and still finds wrong data. */
 	if (found->verdict == CF_FAIL && !found->obstacle && cf_has_stored_resend(run, step))
@@ -225,8 +224,9 @@ static bool leaves_state_usable(const struct cf_step *step, const struct cf_outc
 					      "topicId",
 					      NULL};
 
-	if (j->verdict != CF_FAIL || j->obstacle || cf_kind_is_wrong_data(j->kind) || !step->verb->need_expect ||
-	    step->within || (out->fate != CF_KEPT && out->fate != CF_NO_CONNECTION))
+	if (j->verdict != CF_FAIL || j->obstacle || cf_kind_is_wrong_data(j->kind) ||
+	    !cf_step_has(step, CF_VERB_NEEDS_EXPECT) || step->within ||
+	    (out->fate != CF_KEPT && out->fate != CF_NO_CONNECTION))
 		return false;
 	if (j->found_as == CF_KIND_WRONG_ERROR)
 		return !step->capture;

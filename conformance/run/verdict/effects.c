@@ -5,7 +5,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "conformance/run/session/verb_table.h"
 #include "conformance/run/verdict/changes.h"
 #include "conformance/run/verdict/decide.h"
 #include "conformance/suite/invariant.h"
@@ -30,9 +29,9 @@ struct cf_effects {
 /* Returns why nothing may be read now, or NULL. */
 static const char *find_hindrance(const struct cf_run *run, const struct cf_step *step)
 {
-	if (run->instance->cas->traits.observes_broker)
+	if (cf_case_has(run->instance->cas, CF_VERB_OBSERVES))
 		return "the case observes the requests that the broker gets";
-	if ((step && cf_step_hides_changes(step)) || run->ledgers.has_given_up)
+	if ((step && cf_step_has(step, CF_VERB_HIDES_CHANGES)) || run->ledgers.has_given_up)
 		return "the case changes the broker by other means";
 	return kc_thread_is_cancelled() ? "the run was interrupted" : NULL;
 }
@@ -49,7 +48,7 @@ static bool is_hurried(const struct cf_effects *effects)
 {
 	const struct cf_step *step = effects->changes.run->session.current->step;
 
-	return step && strcmp(step->verb->name, "sweep") != 0;
+	return step && !cf_step_has(step, CF_VERB_GENERATES_REQUESTS);
 }
 
 static int patience_ms(const struct cf_effects *effects, const struct cf_change *change, const struct kc_claim *claim)
@@ -273,15 +272,6 @@ static void restore_trail(const struct cf_link *link)
 	kw_buf_fini(&frame);
 }
 
-/* These verbs send many requests, and judge each rejection themselves. */
-static bool judges_rejections(const struct cf_step *step)
-{
-	cf_verb_fn *verb = step->verb->run;
-
-	return verb == CF_VERB(sweep) || verb == CF_VERB(configRules) || verb == CF_VERB(requestRules) ||
-	       verb == CF_VERB(batchRules) || verb == CF_VERB(everyConfig);
-}
-
 /* Whether the state must be read before the change, in case the broker has to keep it. On a distant target, only a step
  * that expects a rejection is worth the round trip.
  *
@@ -292,9 +282,9 @@ static bool may_keep_state(const struct cf_run *run, const struct cf_change *cha
 	const struct cf_step *step = run->session.current->step;
 	bool is_near = !run->target->distance_ms;
 
-	if (step && step->verb->run == CF_VERB(race) && run->effects->has_changed)
+	if (cf_step_has(step, CF_VERB_RACES) && run->effects->has_changed)
 		return false;
-	if (step && judges_rejections(step))
+	if (cf_step_has(step, CF_VERB_JUDGES_REJECTIONS))
 		return is_near;
 	if (step && step->nalternatives > 0 && !cf_step_expects_success(step))
 		return true;

@@ -4,7 +4,6 @@
 
 #include "conformance/base/match.h"
 #include "conformance/base/protocol.h"
-#include "conformance/run/session/verb_table.h"
 #include "conformance/target/resend.h"
 
 /* ---- errors of other resources ---- */
@@ -49,11 +48,6 @@ json_t *cf_mark_undecided(json_t *subject, bool is_race)
 }
 
 /* ---- the end of a log that is not visible yet ---- */
-
-bool cf_step_reads_log(const struct cf_step *step)
-{
-	return step->verb->run == CF_VERB(fetch) || step->verb->run == CF_VERB(endOffset);
-}
 
 /* Lowers a pattern for an offset, or cuts one for a list, to what the subject has. Returns whether it asked for more.
  * An operator other than $length does not say how much it asks for, so it is dropped. */

@@ -10,8 +10,6 @@ bool cf_is_obstacle_error(int error);
  * response of a race. NULL if there is neither. */
 json_t *cf_mark_undecided(json_t *subject, bool is_race);
 
-/* Whether the step is a `fetch` or an `endOffset`. */
-bool cf_step_reads_log(const struct cf_step *step);
 /* Returns a copy of such a step's expanded alternatives that asks only for as much of the log as `subject` has. NULL if
  * it has no less than they ask for. */
 json_t *cf_expect_prefixes(json_t *expected, json_t *subject);

@@ -157,7 +157,7 @@ static enum cf_kind kind_of_acceptance(const struct cf_step *step, const struct 
 
 	if (api == KW_API_CreateTopics || api == KW_API_AlterConfigs || api == KW_API_IncrementalAlterConfigs)
 		return CF_KIND_INVALID_CONFIG;
-	if (api == KW_API_Produce || (api < 0 && strcmp(step->verb->name, "frame") == 0))
+	if (api == KW_API_Produce || (api < 0 && cf_verb_api(step->verb) == KW_API_Produce))
 		return CF_KIND_INVALID_RECORDS;
 	return CF_KIND_ACCEPTED;
 }
@@ -166,13 +166,13 @@ static enum cf_kind kind_of_acceptance(const struct cf_step *step, const struct 
 static bool is_short_log(const struct cf_step *step, json_t *expanded, const struct cf_outcome *out,
 			 const struct cf_mismatch *why)
 {
-	return strcmp(step->verb->name, "endOffset") == 0 && why->field && strcmp(why->field, "offset") == 0 &&
+	return cf_verb_api(step->verb) == KW_API_ListOffsets && why->field && strcmp(why->field, "offset") == 0 &&
 	       cf_integer(out->subject, "offset", 0) <= json_integer_value(cf_at(expanded, "body.offset"));
 }
 
 static bool has_other_records(const struct cf_step *step, const struct cf_mismatch *why)
 {
-	return strcmp(step->verb->name, "fetch") == 0 && strncmp(why->path, "records", strlen("records")) == 0 &&
+	return cf_verb_api(step->verb) == KW_API_Fetch && strncmp(why->path, "records", strlen("records")) == 0 &&
 	       !(why->field && strcmp(why->field, "timestamp") == 0);
 }
 
@@ -180,24 +180,25 @@ static bool has_other_records(const struct cf_step *step, const struct cf_mismat
 static enum cf_kind kind_of_value(const struct cf_step *step, json_t *expanded, const struct cf_outcome *out,
 				  const struct cf_mismatch *why)
 {
-	const char *verb = step->verb->name, *field = why->field ? why->field : "";
+	const char *field = why->field ? why->field : "";
+	int api = cf_verb_api(step->verb);
 	bool is_offset = strcmp(field, "offset") == 0;
 
 	if (strcmp(field, "elapsedMs") == 0)
 		return CF_KIND_WRONG_TIMING;
-	if (strcmp(verb, "endOffset") == 0 && is_offset)
+	if (api == KW_API_ListOffsets && is_offset)
 		return is_short_log(step, expanded, out, why) ? CF_KIND_WRONG_VALUE : CF_KIND_INVALID_RECORDS;
 	if (strcmp(field, "crcIsRight") == 0)
 		return CF_KIND_WRONG_CRC;
-	if (strcmp(verb, "fetch") == 0 && strcmp(field, "abortedTransactions") == 0 &&
+	if (api == KW_API_Fetch && strcmp(field, "abortedTransactions") == 0 &&
 	    cf_at(expanded, "body.abortedTransactions[0]") && !cf_at(out->subject, "abortedTransactions[0]"))
 		return CF_KIND_UNCOMMITTED;
 	if (is_offset && cf_integer(cf_at(out->evidence, "request.topics[0].partitions[0]"), "timestamp", -1) >= 0)
 		return CF_KIND_TIME_LOOKUP;
 	/* The step has waited for a change to show. */
-	if (strcmp(verb, "describe") == 0 && step->within && strcmp(field, "value") == 0)
+	if (api == KW_API_DescribeConfigs && step->within && strcmp(field, "value") == 0)
 		return CF_KIND_WRONG_STATE;
-	if (strcmp(verb, "committed") == 0 && (is_offset || strcmp(field, "offsets") == 0))
+	if (api == KW_API_OffsetFetch && (is_offset || strcmp(field, "offsets") == 0))
 		return CF_KIND_COMMITTED_OFFSET;
 	return CF_KIND_WRONG_VALUE;
 }
@@ -388,7 +389,7 @@ struct cf_judgement cf_judge_error(json_t *evidence, int error, int right)
 	json_t *rejection = json_pack("{s:s}", "$not", "NONE");
 	json_t *wanted = right == CF_ANY_ERROR ? json_incref(rejection) : json_string(kw_error_name(right));
 	struct cf_alternative alternatives[] = {{.error = wanted}, {.error = rejection, .grade = CF_LENIENT}};
-	const struct cf_step step = {.verb = &(struct cf_verb){.name = "send"}, .alternatives = alternatives,
+	const struct cf_step step = {.verb = &(struct cf_verb){.name = ""}, .alternatives = alternatives,
 				     .nalternatives = right == KW_ERR_NONE ? 1 : 2};
 	const struct cf_outcome out = {.answered = true, .fate = CF_NO_CONNECTION, .evidence = evidence,
 				       .subject = json_pack("{s:i}", "errorCode", error)};
@@ -437,7 +438,7 @@ static void blame_racer(struct cf_judgement *j, const struct cf_outcome *out)
 static void look_past_errors(struct cf_judgement *j, const struct cf_step *step, json_t *expected,
 			     const struct cf_outcome *out)
 {
-	bool is_race = strcmp(step->verb->name, "race") == 0;
+	bool is_race = cf_step_has(step, CF_VERB_RACES);
 	struct cf_outcome rest = *out;
 	struct cf_judgement other;
 
@@ -554,9 +555,9 @@ struct cf_judgement cf_judge_without(const struct cf_step *step, const struct cf
 	if (j.verdict != CF_PASS)
 		j.resource_error = resource_error(step, out);
 	if (j.verdict == CF_FAIL && step->verb && !json_object_get(out->evidence, "unreadable")) {
-		if (cf_step_reads_log(step) && !j.error && !j.resource_error)
+		if (cf_step_has(step, CF_VERB_READS_LOG) && !j.error && !j.resource_error)
 			look_past_lag(&j, step, expected, out);
-		else if (j.resource_error || strcmp(step->verb->name, "race") == 0)
+		else if (j.resource_error || cf_step_has(step, CF_VERB_RACES))
 			look_past_errors(&j, step, expected, out);
 	}
 	json_decref(expected);

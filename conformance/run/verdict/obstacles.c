@@ -7,7 +7,6 @@
 #include "conformance/run/session/creation.h"
 #include "conformance/run/verdict/members.h"
 #include "conformance/run/verdict/stand_ins.h"
-#include "conformance/run/session/verb_table.h"
 #include "conformance/run/verdict/watch.h"
 #include "conformance/target/resend.h"
 #include "lib/client/wait.h"
@@ -33,11 +32,6 @@ enum cf_obstacle cf_because(struct cf_judgement *j, enum cf_obstacle obstacle, c
 	vsnprintf(j->excuse, sizeof j->excuse, format, ap);
 	va_end(ap);
 	return obstacle;
-}
-
-static bool is_verb(const struct scene *scene, cf_verb_fn *verb)
-{
-	return scene->step && scene->step->verb->run == verb;
 }
 
 static int api_of(const struct cf_outcome *out)
@@ -135,7 +129,7 @@ static enum cf_obstacle find_denial(const struct scene *scene)
 			    j->resource_error == KW_ERR_POLICY_VIOLATION;
 
 	if (!cf_is_denied(&scene->run->session) || j->is_unrelated || is_rejection ||
-	    (scene->step && scene->step->verb->judges_denials))
+	    cf_step_has(scene->step, CF_VERB_JUDGES_DENIALS))
 		return CF_NO_OBSTACLE;
 	return cf_because(scene->j, met->obstacle, "%s", met->reason);
 }
@@ -176,7 +170,7 @@ static enum cf_obstacle find_quota(const struct scene *scene)
 		return CF_NO_OBSTACLE;
 	if (api_of(out) == KW_API_Fetch)
 		obstacle = CF_OBSTACLE_THROTTLE;
-	else if (is_verb(scene, CF_VERB(send)) && cf_changes_topics(api_of(out)) && !cf_has_effect(out->body))
+	else if (cf_step_sends_one_request(scene->step) && cf_changes_topics(api_of(out)) && !cf_has_effect(out->body))
 		obstacle = CF_OBSTACLE_QUOTA_WAIT;
 	return cf_because(scene->j, obstacle, CF_QUOTA_REASON);
 }
@@ -346,7 +340,7 @@ static enum cf_obstacle find_retriable_error(const struct scene *scene)
 	const struct cf_judgement *j = scene->j;
 	int error =
 		j->verdict == CF_INCONCLUSIVE ? cf_find_error(scene->out->body, cf_is_retriable) : j->resource_error;
-	bool is_actor = scene->step && !scene->step->verb->need_expect && cf_verdict_judged(j->verdict);
+	bool is_actor = scene->step && !cf_step_has(scene->step, CF_VERB_NEEDS_EXPECT) && cf_verdict_judged(j->verdict);
 
 	if (!cf_is_retriable(error))
 		return CF_NO_OBSTACLE;
@@ -376,7 +370,7 @@ static bool rests_on_time(const struct scene *scene)
 	if (scene->step && scene->step->within && scene->j->error == KW_ERR_TOPIC_ALREADY_EXISTS)
 		return true;
 	/* A member of raw steps is removed if a busy machine lets its timeout pass between two of them. */
-	if (scene->step && scene->step->verb->need_expect && scene->j->kind == CF_KIND_REJECTED &&
+	if (cf_step_has(scene->step, CF_VERB_NEEDS_EXPECT) && scene->j->kind == CF_KIND_REJECTED &&
 	    scene->j->error == KW_ERR_UNKNOWN_MEMBER_ID)
 		return cf_member_may_have_expired(scene->run, json_object_get(scene->out->evidence, "request"));
 	switch (scene->j->kind) {
@@ -384,7 +378,7 @@ static bool rests_on_time(const struct scene *scene)
 	case CF_KIND_GROUP_STALLS:
 		return true;
 	case CF_KIND_CONSUMER_STALLS: /* a share consumer can only wait for its records */
-		return is_verb(scene, CF_VERB(shareFetch));
+		return cf_step_has(scene->step, CF_VERB_AWAITS_RECORDS);
 	case CF_KIND_WRONG_CONNECTION:
 	case CF_KIND_NO_RESPONSE:
 	case CF_KIND_CANNOT_CONNECT:

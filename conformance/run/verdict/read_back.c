@@ -404,7 +404,8 @@ bool cf_read_back(struct cf_run *run, struct cf_unread *unread)
 /* An observer would report the additional Fetch. */
 void cf_read_before_event(struct cf_run *run, const struct cf_step *step)
 {
-	if ((!cf_step_removes_records(step) && !cf_step_event(step)) || run->instance->cas->traits.observes_broker)
+	if ((!cf_step_removes_records(step) && !cf_step_event(step)) ||
+	    cf_case_has(run->instance->cas, CF_VERB_OBSERVES))
 		return;
 	struct cf_account account = cf_ledgers_count(run);
 

@@ -3,7 +3,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "conformance/run/session/verb_table.h"
 #include "conformance/run/verdict/excused.h"
 #include "conformance/suite/access.h"
 #include "lib/client/retry.h"
@@ -24,8 +23,7 @@ bool cf_is_redirect(int error, enum cf_role role)
 /* Returns the API with which the step waits for a change of the cluster's metadata to show, or -1. */
 static int awaited_metadata(const struct cf_step *step)
 {
-	int api =
-		step->verb->run == CF_VERB(describe) ? KW_API_DescribeConfigs : kw_api_key(cf_text(step->args, "api"));
+	int api = cf_step_api(step);
 
 	switch (api) {
 	case KW_API_ApiVersions:
@@ -60,9 +58,10 @@ static int patience_ms(const struct cf_target *target, const struct cf_step *ste
 	const struct cf_profile *profile = target->profile;
 	bool is_replicated = profile->replication_factor > 1 || profile->replication_factor < 0;
 	bool is_throttled = j->is_throttled || j->obstacle == CF_OBSTACLE_THROTTLE;
-	bool may_lag = cf_step_reads_log(step) && (is_throttled || (is_replicated && (j->is_behind || j->error)));
+	bool may_lag =
+		cf_step_has(step, CF_VERB_READS_LOG) && (is_throttled || (is_replicated && (j->is_behind || j->error)));
 	bool may_be_loss =
-		cf_kind_is_wrong_data(j->kind) || j->is_about_records || step->verb->run == CF_VERB(endOffset);
+		cf_kind_is_wrong_data(j->kind) || j->is_about_records || cf_verb_api(step->verb) == KW_API_ListOffsets;
 
 	if ((may_lag && may_be_loss) || awaits_metadata_patiently(target, step))
 		return MAX(cf_profile_wait(profile, step->within), cf_client_patience_ms(profile));
@@ -75,7 +74,7 @@ static bool has_read_wrong_data(const struct cf_run *run, const struct cf_step *
 	bool may_shrink = run->instance->cas->traits.removes_records && j->found_as != CF_KIND_WRONG_CRC &&
 			  strcmp(j->field, "value") != 0;
 
-	return cf_step_reads_log(step) && j->verdict == CF_FAIL &&
+	return cf_step_has(step, CF_VERB_READS_LOG) && j->verdict == CF_FAIL &&
 	       (cf_kind_is_wrong_data(j->found_as) || j->is_about_records) && !j->is_behind && !may_shrink;
 }
 
@@ -83,7 +82,7 @@ static bool has_read_wrong_data(const struct cf_run *run, const struct cf_step *
  * itself has caused, and could even reach the expected one. */
 static bool has_moved_counter(const struct cf_step *step, const struct cf_judgement *j)
 {
-	int api = step->verb->run == CF_VERB(produce) ? KW_API_Produce : kw_api_key(cf_text(step->args, "api"));
+	int api = cf_step_api(step);
 
 	return j->verdict == CF_FAIL && !j->error && !j->resource_error &&
 	       ((api == KW_API_Produce && strcmp(j->field, "baseOffset") == 0) ||
@@ -117,7 +116,7 @@ bool cf_retry_step(const struct cf_run *run, const struct cf_step *step, const s
 	if ((verdict != CF_FAIL && verdict != CF_INCONCLUSIVE && !may_be_stale) || has_read_wrong_data(run, step, j) ||
 	    has_moved_counter(step, j))
 		return false;
-	if (j->obstacle == CF_OBSTACLE_QUOTA_WAIT && step->verb->need_expect)
+	if (j->obstacle == CF_OBSTACLE_QUOTA_WAIT && cf_step_has(step, CF_VERB_NEEDS_EXPECT))
 		return cf_retry_over_quota(run->target, kw_api_key(cf_text(step->args, "api")), started_at);
 	if (step->retriable && j->obstacle == CF_OBSTACLE_RETRIABLE)
 		deadline = cf_retry_deadline(run->target, started_at, deadline);
@@ -130,13 +129,11 @@ bool cf_retry_step(const struct cf_run *run, const struct cf_step *step, const s
 
 bool cf_misses_aged_data(const struct cf_run *run, const struct cf_step *step, const struct cf_judgement *j)
 {
-	cf_verb_fn *verb = step->verb->run;
-
 	if (!run->aging.has_aged_data || j->verdict != CF_FAIL || !j->obstacle)
 		return false;
-	if (verb == CF_VERB(send))
-		return cf_api_is_read_only(kw_api_key(cf_text(step->args, "api")));
-	return cf_step_reads_log(step) || verb == CF_VERB(read) || verb == CF_VERB(seek) || verb == CF_VERB(committed);
+	if (cf_step_sends_one_request(step))
+		return cf_api_is_read_only(cf_step_api(step));
+	return cf_step_has(step, CF_VERB_READS_LOG | CF_VERB_READS_HISTORY);
 }
 
 /* An error that strikes every Nth request ends each attempt of a long case at the same step, as a bug would. Only the

@@ -1,84 +1,19 @@
 #include "conformance/run/verdict/subject.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "conformance/base/spelling.h"
 #include "conformance/base/vars.h"
 
-#define RECORDS "records(offset timestamp key(hex) value(hex) headers(key(hex) value(hex)) logAppendTime unreadable)"
-#define BATCH                                                                                               \
-	"baseOffset partitionLeaderEpoch attributes crcIsRight lastOffsetDelta baseTimestamp maxTimestamp " \
-	"producerId producerEpoch baseSequence count"
-#define FETCHED RECORDS " batches(magic crc " BATCH ")"
-#define IN_PARTITIONS(members) "responses(partitions(" members "))"
-#define CALL "errorCode errorMessage "
-#define OBSERVATION                                                                                            \
-	"(v call instance seq timeoutMs hangMs node id api apiKey apiVersion correlationId clientId listener " \
-	"principal address requestBytes responseBytes hasResponse queueNs serviceNs throttleTimeMs error "     \
-	"errorCount partitions(topic partition direction bytes records codec error duplicate counted partial))"
-
-enum origin { OWN, RESPONSE, RESPONSES };
-
-/* The verbs whose subject is not simply a part of a response. The first row that fits applies. */
-static const struct row {
-	const char *verbs;
-	const char *argument; /* that the step must have, or NULL */
-	enum origin origin;
-	const char *members; /* in the form of struct cf_spelling */
-} rows[] = {
-	{"fetch", NULL, RESPONSE, IN_PARTITIONS(FETCHED)},
-	{"compact", NULL, RESPONSE, IN_PARTITIONS("gone " FETCHED)},
-	{"send receive", "stored", RESPONSE, IN_PARTITIONS("appended(records " BATCH ")")},
-	{"send receive", "decode", RESPONSE, IN_PARTITIONS("nextOffset batchCount " RECORDS)},
-	{"race", NULL, RESPONSES, "answers(@)"},
-	{"raw", "answers", OWN, "correlationIds"},
-	{"pause", NULL, OWN, ""},
-	{"retry seek readAlong trim commit deleteTopic move bounce age grant observing", NULL, OWN, CALL},
-	{"init end", NULL, OWN, CALL "producerId producerEpoch"},
-	{"write shareFetch shareAck shareClose", NULL, OWN, CALL "records"},
-	{"read", NULL, OWN, CALL "records fetches markerSkipped"},
-	{"committed", NULL, OWN, CALL "offsets(topic partition offset metadata leaderEpoch)"},
-	{"group", NULL, OWN,
-	 CALL "rebalanced revoked leader log(?) members(*(memberId generation owns metadata assignment))"},
-	{"shareJoin", NULL, OWN, CALL "memberId memberEpoch"},
-	{"createTopic growTopic", NULL, OWN, CALL "topicId"},
-	{"storm", NULL, OWN, CALL "requests"},
-	{"sweep", NULL, OWN, CALL "requests stoppedAtVersion tolerated problems(?) variations(?)"},
-	{"everyConfig", NULL, OWN, CALL "configs tolerated wrong(?) wrongKinds(?) lastRejection(?)"},
-	{"batchRules configRules requestRules", NULL, OWN,
-	 CALL "grid cells(?) tolerated wrongKinds(?) lastRejection(?)"},
-	{"level", NULL, OWN, "next config"},
-	{"restart", NULL, OWN, "failure shutdown responses"},
-	{"walk", NULL, OWN, "levels asked surprises(?) otherWords(?)"},
-	{"client", NULL, OWN, CALL "records slowestStageMs stages(?)"},
-	{"control", NULL, OWN, "status body(?)"},
-	{"registered", NULL, OWN, "leaks values(*) defaults"},
-	{"observed", NULL, OWN, "n first" OBSERVATION " last" OBSERVATION " lines" OBSERVATION},
-	{"observedAll", NULL, OWN, "requests observed"},
-	{"observedAddress", NULL, OWN, "lines" OBSERVATION},
-	{"observedLife", NULL, OWN, "instances(?) requests"},
-};
-
-static bool has_word(const char *list, const char *word)
+static const struct cf_verb_subject *subject_of(const struct cf_step *step, json_t *args)
 {
-	size_t n = strlen(word);
+	static const struct cf_verb_subject response = {.origin = CF_RESPONSE, .members = ""};
 
-	for (const char *p = list; (p = strstr(p, word)); p++)
-		if ((p == list || p[-1] == ' ') && (!p[n] || p[n] == ' '))
-			return true;
-	return false;
-}
+	for (const struct cf_verb_subject *subject = step->verb->subjects; subject && subject->members; subject++) {
+		json_t *argument = subject->argument ? json_object_get(args, subject->argument) : json_true();
 
-static const struct row *row_of(const struct cf_step *step, json_t *args)
-{
-	static const struct row response = {.origin = RESPONSE, .members = ""};
-
-	for (const struct row *row = rows; row < rows + sizeof rows / sizeof *rows; row++) {
-		json_t *argument = row->argument ? json_object_get(args, row->argument) : json_true();
-
-		if (has_word(row->verbs, step->verb->name) && argument && !json_is_false(argument))
-			return row;
+		if (argument && !json_is_false(argument))
+			return subject;
 	}
 	return &response;
 }
@@ -110,17 +45,17 @@ static int find_spelling(const struct cf_step *step, const struct cf_outcome *ou
 			 struct cf_spelling *spelling, struct kt_err *err)
 {
 	json_t *args = arguments_of(step, vars), *requests = json_object_get(args, "requests");
-	const struct row *row = row_of(step, args);
-	bool is_selected = row->origin == RESPONSE && out->at;
+	const struct cf_verb_subject *subject = subject_of(step, args);
+	bool is_selected = subject->origin == CF_RESPONSE && out->at;
 
-	*spelling = (struct cf_spelling){.members = row->members};
+	*spelling = (struct cf_spelling){.members = subject->members};
 	snprintf(spelling->owner, sizeof spelling->owner, "the result of \"%s\"", step->verb->name);
-	if (row->origin == RESPONSE)
+	if (subject->origin == CF_RESPONSE)
 		add_response(spelling,
 			     json_object_get(args, "answer") ? json_object_get(args, "answer") : out->evidence);
-	for (size_t i = 0; row->origin == RESPONSES && i < json_array_size(requests); i++)
+	for (size_t i = 0; subject->origin == CF_RESPONSES && i < json_array_size(requests); i++)
 		add_response(spelling, json_array_get(requests, i));
-	if (row->origin != OWN && spelling->nschemas == 0)
+	if (subject->origin != CF_OWN_SUBJECT && spelling->nschemas == 0)
 		spelling->members = "?";
 	if (cf_spelling_follow(spelling, is_selected ? json_string_value(out->at) : cf_text(args, "at"),
 			       is_selected ? out->body : NULL, err))

@@ -281,9 +281,8 @@ static void check_leaders(struct cf_run *run, const struct cf_link *link, json_t
 	const struct cf_target *target = run->target;
 	char id[32];
 
-	if (cf_target_assigns(target) || !run->session.current->step ||
-	    !run->session.current->step->verb->need_expect || cf_flag(run->session.current->step->args, "other") ||
-	    !cf_find_error(response, is_not_leader))
+	if (cf_target_assigns(target) || !cf_step_has(run->session.current->step, CF_VERB_NEEDS_EXPECT) ||
+	    cf_flag(run->session.current->step->args, "other") || !cf_find_error(response, is_not_leader))
 		return;
 	for (size_t i = 0; i < json_array_size(run->session.leaders); i++) {
 		snprintf(id, sizeof id, "%lld", json_integer_value(json_array_get(run->session.leaders, i)));
