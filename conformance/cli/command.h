@@ -30,6 +30,6 @@ int cf_command_lint(int argc, char **argv);
 /* Loads the suite and tells on stderr, as `program`, of every file that is not right. Returns 0 or the exit code. */
 int cf_load_or_complain(struct cf_suite *suite, const char *data, const char *program);
 /* The same for the cases of an open suite, unless they are loaded already. */
-int cf_load_cases_or_complain(struct cf_suite *suite, const char *program);
+int cf_load_cases_or_complain(struct cf_suite *suite, const struct cf_case_filter *filter, const char *program);
 
 #endif

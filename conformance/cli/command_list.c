@@ -18,11 +18,11 @@ static void complain(void *arg, const struct kt_err *err)
 	kt_complain(arg, err);
 }
 
-int cf_load_cases_or_complain(struct cf_suite *suite, const char *program)
+int cf_load_cases_or_complain(struct cf_suite *suite, const struct cf_case_filter *filter, const char *program)
 {
 	struct kt_err err = {0};
 
-	if (suite->cases || cf_suite_load_cases(suite, complain, (void *)(uintptr_t)program, &err) == 0)
+	if (suite->cases || cf_suite_load_cases(suite, filter, complain, (void *)(uintptr_t)program, &err) == 0)
 		return 0;
 	if (!err.file[0])
 		kt_complain(program, &err);
@@ -34,7 +34,7 @@ int cf_load_or_complain(struct cf_suite *suite, const char *data, const char *pr
 	struct kt_err err = {0};
 
 	if (cf_suite_open(suite, cf_verbs, data, &err) == 0)
-		return cf_load_cases_or_complain(suite, program);
+		return cf_load_cases_or_complain(suite, NULL, program);
 	kt_complain(program, &err);
 	return KT_EXIT_USAGE;
 }

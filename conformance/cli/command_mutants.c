@@ -580,7 +580,7 @@ int cf_command_mutants(int argc, char **argv)
 	pthread_mutex_init(&matrix.lock, NULL);
 	sigaction(SIGINT, &action, NULL);
 	sigaction(SIGTERM, &action, NULL);
-	matrix.status = cf_setup_load(&matrix.setup, given.data, NULL, PROGRAM);
+	matrix.status = cf_setup_load(&matrix.setup, given.data, NULL, NULL, PROGRAM);
 	if (matrix.status == 0) {
 		matrix.status = prepare(&matrix, &mishap);
 		if (mishap.err.code)

@@ -402,6 +402,17 @@ static int reach_target(struct cf_run_session *session)
 	return status == KT_EXIT_ENGINE && !given.dry_run ? report_failed_handshake(session) : status;
 }
 
+static int load_suite(struct cf_run_session *session)
+{
+	const struct cf_selection *selection = &session->selection;
+	const struct cf_case_filter filter = {cf_selection_needs, selection};
+	bool selects_all = selection->only->n == 0 && !selection->rerun && !selection->origin;
+
+	if (given.policy)
+		return cf_setup_open(&session->setup, given.data, given.profile, PROGRAM);
+	return cf_setup_load(&session->setup, given.data, given.profile, selects_all ? NULL : &filter, PROGRAM);
+}
+
 static int prepare(struct cf_run_session *session)
 {
 	struct cf_selection selection = {.only = &given.only, .skip = &given.skip,
@@ -421,7 +432,7 @@ static int prepare(struct cf_run_session *session)
 		session->marks.baseline = &session->baseline;
 	if (warning.code)
 		kt_complain(PROGRAM, &warning);
-	status = (given.policy ? cf_setup_open : cf_setup_load)(&session->setup, given.data, given.profile, PROGRAM);
+	status = load_suite(session);
 	if (status == 0)
 		status = cf_setup_options(&session->setup, &given.target, PROGRAM);
 	if (status)

@@ -23,7 +23,7 @@
 #include "lib/text/wrap.h"
 #include "lib/wire/acl.h"
 
-int cf_setup_open(struct cf_setup *setup, const char *data, const char *profile, const char *program)
+static int open_files(struct cf_setup *setup, const char *data, const char *profile, const char *program)
 {
 	char defaults[PATH_MAX + 32];
 	struct kt_err err = {0};
@@ -34,22 +34,39 @@ int cf_setup_open(struct cf_setup *setup, const char *data, const char *profile,
 		snprintf(defaults, sizeof defaults, "%s/profiles/default.json", setup->suite.data.dir);
 		cf_profile_load(&setup->profile, defaults, profile, &err);
 	}
-	if (!err.code && (setup->profile.ndisabled || setup->profile.nfailures)) {
-		if (cf_load_cases_or_complain(&setup->suite, program))
-			return KT_EXIT_USAGE;
-		cf_globs_check_profile(&setup->profile, &setup->suite, &err);
-	}
 	if (!err.code)
 		return 0;
 	kt_complain(program, &err);
 	return KT_EXIT_USAGE;
 }
 
-int cf_setup_load(struct cf_setup *setup, const char *data, const char *profile, const char *program)
+/* Also checks the profile's globs. */
+static int load_cases(struct cf_setup *setup, const struct cf_case_filter *filter, const char *program)
 {
-	int status = cf_setup_open(setup, data, profile, program);
+	struct kt_err err = {0};
 
-	return status ? status : cf_load_cases_or_complain(&setup->suite, program);
+	if (cf_load_cases_or_complain(&setup->suite, filter, program))
+		return KT_EXIT_USAGE;
+	if (cf_globs_check_profile(&setup->profile, &setup->suite, &err) == 0)
+		return 0;
+	kt_complain(program, &err);
+	return KT_EXIT_USAGE;
+}
+
+int cf_setup_open(struct cf_setup *setup, const char *data, const char *profile, const char *program)
+{
+	int status = open_files(setup, data, profile, program);
+
+	return !status && (setup->profile.ndisabled || setup->profile.nfailures) ? load_cases(setup, NULL, program)
+										 : status;
+}
+
+int cf_setup_load(struct cf_setup *setup, const char *data, const char *profile, const struct cf_case_filter *filter,
+		  const char *program)
+{
+	int status = open_files(setup, data, profile, program);
+
+	return status ? status : load_cases(setup, filter, program);
 }
 
 int cf_login_load(struct kc_login *login, const char *file, struct kt_err *err)

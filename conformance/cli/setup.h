@@ -70,7 +70,8 @@ int cf_login_load(struct kc_login *login, const char *file, struct kt_err *err);
  * Reports errors on stderr. 0 or the exit code. cf_setup_fini() may be called whatever the outcome. */
 int cf_setup_open(struct cf_setup *setup, const char *data, const char *profile, const char *program);
 /* The same, and always loads the cases. */
-int cf_setup_load(struct cf_setup *setup, const char *data, const char *profile, const char *program);
+int cf_setup_load(struct cf_setup *setup, const char *data, const char *profile, const struct cf_case_filter *filter,
+		  const char *program);
 /* The address that was given, or else the profile's. NULL, with a message, if there is neither. */
 const char *cf_setup_bootstrap(const struct cf_setup *setup, const char *given, const char *program);
 /* Finds out about the target, by bootstrap or as the profile says. 0 or the exit code. */

@@ -10,7 +10,6 @@
 #include "conformance/base/capability.h"
 #include "conformance/base/vars.h"
 #include "conformance/base/member.h"
-#include "conformance/suite/table.h"
 #include "lib/text/near.h"
 #include "lib/wire/message.h"
 
@@ -266,10 +265,9 @@ static int read_workflow(struct cf_case *cas, struct kt_obj *obj)
 	return cf_consequence_read(obj, &cas->consequence);
 }
 
-static int read_case(struct cf_case *cas, struct kt_obj *obj, const struct lookup *lookup)
+/* All members but the steps. */
+static int read_outline(struct cf_case *cas, struct kt_obj *obj, const struct lookup *lookup)
 {
-	struct kt_arr steps, cleanup;
-
 	kt_obj_need(obj, "id", "title", "steps", NULL);
 	if (read_id(cas, obj) || read_requirements(cas, obj, lookup) || read_needs(cas, obj) ||
 	    read_versions(cas, obj) || read_bounces(cas, obj) || read_topics(cas, obj) || read_levels(cas, obj) ||
@@ -283,6 +281,15 @@ static int read_case(struct cf_case *cas, struct kt_obj *obj, const struct looku
 	kt_obj_bool(obj, "quiet", &cas->quiet);
 	kt_obj_bool(obj, "foreignIds", &cas->foreign_ids);
 	kt_obj_bool(obj, "destructive", &cas->destructive);
+	return obj->err->code;
+}
+
+static int read_case(struct cf_case *cas, struct kt_obj *obj, const struct lookup *lookup)
+{
+	struct kt_arr steps, cleanup;
+
+	if (read_outline(cas, obj, lookup))
+		return obj->err->code;
 	kt_obj_array(obj, "steps", &steps);
 	kt_obj_array(obj, "cleanup", &cleanup);
 	if (cf_steps_read(&cas->steps, lookup->verbs, &steps) || cf_steps_read(&cas->cleanup, lookup->verbs, &cleanup))
@@ -338,6 +345,29 @@ static int load(const char *name, const char *text, const struct lookup *lookup,
 int cf_case_load(const char *file, const struct cf_suite *suite, struct cf_case **out, struct kt_err *err)
 {
 	return load(file, NULL, &(struct lookup){suite->verbs, &suite->reg, false}, out, err);
+}
+
+int cf_case_load_text(const char *name, const char *text, const struct cf_suite *suite, struct cf_case **out,
+		      struct kt_err *err)
+{
+	return load(name, text, &(struct lookup){suite->verbs, &suite->reg, false}, out, err);
+}
+
+int cf_case_read_outline(const char *file, json_t *outline, const struct cf_suite *suite, struct cf_case **out,
+			 struct kt_err *err)
+{
+	struct cf_case *cas = calloc(1, sizeof *cas);
+	struct kt_obj obj;
+
+	kt_obj_open(&obj, NULL, outline, "$", err);
+	if (!cas || !(cas->file = strdup(file)))
+		kt_fail(err, KT_ENOMEM, "out of memory");
+	else if (read_outline(cas, &obj, &(struct lookup){suite->verbs, &suite->reg, false}) == 0)
+		cas->doc.root = json_incref(outline);
+	if (err->code)
+		cf_case_free(cas);
+	*out = err->code ? NULL : cas;
+	return err->code;
 }
 
 int cf_case_load_foreign(const char *file, const struct cf_suite *suite, struct cf_case **out, struct kt_err *err)
@@ -453,127 +483,6 @@ bool cf_instance_has_path(const struct cf_instance *instance, const char *path)
 			if (fnmatch(json_string_value(glob), path, 0) == 0)
 				return strcmp(part, own) == 0;
 	return !own || json_array_size(json_object_get(instance->cas->split, own)) == 0;
-}
-
-/* ---- the suite ---- */
-
-/* Takes the case. */
-static int add_case(struct cf_suite *suite, struct cf_case *cas, struct kt_err *err)
-{
-	const char *other = json_string_value(json_object_get(suite->files, cas->id));
-	struct cf_case **grown = other ? NULL : realloc(suite->cases, (suite->ncases + 1) * sizeof(struct cf_case *));
-
-	if (other)
-		kt_json_fail(&cas->doc, "$.id", err, KT_EUSAGE, "duplicate case id: %s also has the id \"%s\"",
-			     other, cas->id);
-	if (!grown) {
-		cf_case_free(cas);
-		return other ? err->code : kt_fail(err, KT_ENOMEM, "out of memory");
-	}
-	suite->cases = grown;
-	suite->cases[suite->ncases++] = cas;
-	if (json_object_set_new(suite->files, cas->id, json_string_nocheck(cas->file)) ||
-	    cf_case_instances(cas, &suite->instances, &suite->ninstances))
-		return kt_fail(err, KT_ENOMEM, "out of memory");
-	return 0;
-}
-
-/* Messages call a row "FILE#ID", and count the lines of the merged case. */
-static int add_table(struct cf_suite *suite, const char *file, struct kt_err *err)
-{
-	json_t *rows = cf_table_load(file, err);
-
-	for (size_t i = 0; !err->code && i < json_array_size(rows); i++) {
-		char *text = json_dumps(json_array_get(rows, i), JSON_INDENT(2)), name[PATH_MAX];
-		struct cf_case *cas;
-
-		snprintf(name, sizeof name, "%s#%s", file, cf_text(json_array_get(rows, i), "id"));
-		if (!text)
-			kt_fail(err, KT_ENOMEM, "out of memory");
-		else if (load(name, text, &(struct lookup){suite->verbs, &suite->reg, false}, &cas, err) == 0)
-			add_case(suite, cas, err);
-		free(text);
-	}
-	json_decref(rows);
-	return err->code;
-}
-
-static int add_file(struct cf_suite *suite, const char *file, struct kt_err *err)
-{
-	struct cf_case *cas;
-
-	if (cf_is_table(file))
-		return add_table(suite, file, err);
-	return cf_case_load(file, suite, &cas, err) ? err->code : add_case(suite, cas, err);
-}
-
-int cf_suite_load_cases(struct cf_suite *suite, cf_complain_fn *complain, void *arg, struct kt_err *err)
-{
-	char dir[PATH_MAX + 16];
-	struct cf_files files;
-
-	snprintf(dir, sizeof dir, "%s/cases", suite->data.dir);
-	if (cf_files_find(&files, dir, err))
-		goto out;
-	for (size_t i = 0; i < files.n; i++) {
-		struct kt_err one = {0};
-
-		if (add_file(suite, files.v[i], &one) == 0)
-			continue;
-		if (complain)
-			complain(arg, &one);
-		if (err->code == KT_OK)
-			*err = one;
-	}
-out:
-	cf_files_fini(&files);
-	return err->code;
-}
-
-int cf_suite_open(struct cf_suite *suite, const struct cf_verb *const *verbs, const char *data_option, struct kt_err *err)
-{
-	char dir[PATH_MAX + 16];
-
-	memset(suite, 0, sizeof *suite);
-	suite->verbs = verbs;
-	suite->files = json_object();
-	if (cf_data_find(&suite->data, data_option, err))
-		return err->code;
-	snprintf(dir, sizeof dir, "%s/requirements", suite->data.dir);
-	return cf_register_load(&suite->reg, dir, err);
-}
-
-void cf_suite_fini(struct cf_suite *suite)
-{
-	for (size_t i = 0; i < suite->ncases; i++)
-		cf_case_free(suite->cases[i]);
-	free(suite->cases);
-	free(suite->instances);
-	json_decref(suite->files);
-	cf_register_fini(&suite->reg);
-	memset(suite, 0, sizeof *suite);
-}
-
-static bool needs_extension(const struct cf_case *cas)
-{
-	for (size_t i = 0; i < cas->nneeds; i++) {
-		enum cf_capability need = cf_capability_find(cas->needs[i]);
-
-		if (need == CF_CAN_CONTROL || need == CF_CAN_TOPIC_VALIDATORS || need == CF_CAN_DYNAMIC_OBSERVER)
-			return true;
-	}
-	return false;
-}
-
-int cf_suite_count_cases(const struct cf_suite *suite, const struct cf_requirement *requirement, bool portable)
-{
-	int count = 0;
-
-	for (size_t i = 0; i < suite->ncases; i++)
-		for (size_t k = 0; k < suite->cases[i]->nrequirements; k++)
-			count += suite->cases[i]->requirements[k] == requirement &&
-				 !(portable && needs_extension(suite->cases[i]));
-	return count;
 }
 
 bool cf_is_sanity(const struct cf_instance *instance)

@@ -76,7 +76,13 @@ struct cf_suite {
 
 /* One case from a file. Errors carry file, line and path. */
 int cf_case_load(const char *file, const struct cf_suite *suite, struct cf_case **out, struct kt_err *err);
-/* The same for one that is none of the suite: requirements that the register does not have are left out. */
+/* The same from the text of a table's row. */
+int cf_case_load_text(const char *name, const char *text, const struct cf_suite *suite, struct cf_case **out,
+		      struct kt_err *err);
+/* One that has no steps and no traits, and so cannot run (outline.h). */
+int cf_case_read_outline(const char *file, json_t *outline, const struct cf_suite *suite, struct cf_case **out,
+			 struct kt_err *err);
+/* From a file that is none of the suite: requirements that the register does not have are left out. */
 int cf_case_load_foreign(const char *file, const struct cf_suite *suite, struct cf_case **out, struct kt_err *err);
 /* One from text, for cases that are made up; it proves no requirement. */
 int cf_case_parse(const struct cf_verb *const *verbs, const char *name, const char *text, struct cf_case **out,
@@ -111,10 +117,18 @@ int cf_case_instances(const struct cf_case *cas, struct cf_instance **v, size_t 
 /* Told of each case file that is not right; the others are loaded all the same. */
 typedef void cf_complain_fn(void *arg, const struct kt_err *err);
 
+/* Decides from an outline whether an instance needs its steps. */
+struct cf_case_filter {
+	bool (*needs)(const void *arg, const struct cf_instance *instance);
+	const void *arg;
+};
+
 /* Finds the data directory and loads the register. cf_suite_fini() may be called whatever the outcome. */
 int cf_suite_open(struct cf_suite *suite, const struct cf_verb *const *verbs, const char *data_option, struct kt_err *err);
-/* Loads all cases of an open suite; call it once. Returns the first failure. */
-int cf_suite_load_cases(struct cf_suite *suite, cf_complain_fn *complain, void *arg, struct kt_err *err);
+/* Loads all cases of an open suite; call it once. With a filter, a file none of whose cases it needs gives only their
+ * outlines. Returns the first failure. */
+int cf_suite_load_cases(struct cf_suite *suite, const struct cf_case_filter *filter, cf_complain_fn *complain,
+			void *arg, struct kt_err *err);
 void cf_suite_fini(struct cf_suite *suite);
 
 #endif

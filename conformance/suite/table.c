@@ -49,27 +49,22 @@ static json_t *compose(struct kt_obj *rows, const char *id, json_t *parts)
 	return cas;
 }
 
-json_t *cf_table_load(const char *file, struct kt_err *err)
+json_t *cf_table_rows(struct kt_json *doc, struct kt_err *err)
 {
 	json_t *cases = json_array();
 	struct kt_obj table, rows;
-	struct kt_json doc;
 	const char *id, *note;
 
-	if (kt_json_load(&doc, file, err) == 0) {
-		kt_obj_root(&table, &doc, err);
-		kt_obj_need(&table, "parts", "cases", NULL);
-		kt_obj_str(&table, "note", &note);
-		json_t *parts = kt_obj_any(&table, "parts");
+	kt_obj_root(&table, doc, err);
+	kt_obj_need(&table, "parts", "cases", NULL);
+	kt_obj_str(&table, "note", &note);
+	json_t *parts = kt_obj_any(&table, "parts");
 
-		kt_obj_object(&table, "cases", &rows);
-		while (kt_obj_each(&rows, &id))
-			json_array_append_new(cases, compose(&rows, id, parts));
-		kt_obj_done(&rows);
-		kt_obj_done(&table);
-	}
-	kt_json_fini(&doc);
-	if (!err->code)
+	kt_obj_object(&table, "cases", &rows);
+	while (kt_obj_each(&rows, &id))
+		json_array_append_new(cases, compose(&rows, id, parts));
+	kt_obj_done(&rows);
+	if (kt_obj_done(&table) == 0)
 		return cases;
 	json_decref(cases);
 	return NULL;

@@ -14,6 +14,6 @@
 
 bool cf_is_table(const char *file);
 /* Returns a new array with the document of each case, or NULL. */
-json_t *cf_table_load(const char *file, struct kt_err *err);
+json_t *cf_table_rows(struct kt_json *doc, struct kt_err *err);
 
 #endif

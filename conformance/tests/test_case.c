@@ -221,7 +221,7 @@ static void a_suite_tells_every_fault(void **state)
 	write_file(dir, "cases/3.json",
 		   "{\"id\": \"a.y\", \"title\": \"t\", \"requirements\": [\"a.one\"], " STEPS "}");
 	assert_int_equal(cf_suite_open(&suite, cf_verbs, dir, &err), 0);
-	assert_int_not_equal(cf_suite_load_cases(&suite, complain, &complaints, &err), 0);
+	assert_int_not_equal(cf_suite_load_cases(&suite, NULL, complain, &complaints, &err), 0);
 	assert_int_equal(complaints.n, 2);
 	assert_string_equal(complaints.first, "unknown requirement \"a.on\"; did you mean \"a.one\"?");
 	assert_int_equal(suite.ncases, 1);

@@ -35,7 +35,7 @@ static int load(void **state)
 		print_fault(NULL, &err);
 		return err.code;
 	}
-	return cf_suite_load_cases(&suite, print_fault, NULL, &err);
+	return cf_suite_load_cases(&suite, NULL, print_fault, NULL, &err);
 }
 
 static int unload(void **state)

@@ -59,6 +59,8 @@ int cf_select(const struct cf_suite *suite, const struct cf_profile *profile, co
 /* Whether a glob of --only fits cases, but --origin leaves out all of them. */
 bool cf_origin_leaves_out(const struct cf_suite *suite, const struct cf_selection *selection, const char *glob);
 
+/* The filter (suite/case.h) for the instances that cf_select() may return with a struct cf_selection. */
+bool cf_selection_needs(const void *selection, const struct cf_instance *instance);
 /* Whether a glob of --only begins with the name of a family that has one of these flags. */
 bool cf_names_family(const struct cf_selection *selection, unsigned flags);
 

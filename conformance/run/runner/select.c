@@ -134,6 +134,11 @@ static bool is_basic(const struct cf_instance *instance)
 	return cf_is_sanity(instance) || (instance->cas->core && instance->cas->consequence == CF_KIND_CANNOT_CONNECT);
 }
 
+bool cf_selection_needs(const void *selection, const struct cf_instance *instance)
+{
+	return is_basic(instance) || selected(selection, instance);
+}
+
 static bool is_opening(const struct cf_instance *instance)
 {
 	return cf_is_opening_case(instance->cas->id);
