@@ -16,8 +16,8 @@ static int add_case(struct cf_suite *suite, struct cf_case *cas, struct kt_err *
 	struct cf_case **grown = other ? NULL : realloc(suite->cases, (suite->ncases + 1) * sizeof(struct cf_case *));
 
 	if (other)
-		kt_json_fail(&cas->doc, "$.id", err, KT_EUSAGE, "duplicate case id: %s also has the id \"%s\"", other,
-			     cas->id);
+		kt_json_fail(cas->doc.text ? &cas->doc : NULL, "$.id", err, KT_EUSAGE,
+			     "duplicate case id: %s also has the id \"%s\"", other, cas->id);
 	if (!grown) {
 		cf_case_free(cas);
 		return other ? err->code : kt_fail(err, KT_ENOMEM, "out of memory");

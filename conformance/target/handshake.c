@@ -84,10 +84,12 @@ static bool opens(struct cf_link *link, bool is_cautious)
 	struct kt_err err = {0};
 
 	cf_link_close(link);
-	link->is_cautious = is_cautious;
-	cf_link_open(link, &err);
-	link->is_cautious = false;
-	cf_launcher_revive(link->launcher, link);
+	struct cf_link trial = *link;
+
+	trial.is_cautious = is_cautious;
+	cf_link_open(&trial, &err);
+	cf_launcher_revive(link->launcher, &trial);
+	cf_link_close(&trial);
 	return !err.code;
 }
 

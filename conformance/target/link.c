@@ -181,9 +181,9 @@ static int inspect_frame(void *arg, const uint8_t *frame, size_t size, struct kt
 }
 
 /* Every byte of a case passes through here, after all edits. */
-static int put(struct cf_link *link, const void *p, size_t n, struct kt_err *err)
+static int put(struct cf_link *link, const void *p, size_t n, bool is_watched, struct kt_err *err)
 {
-	link->due.inspect = link->watcher ? inspect_frame : NULL;
+	link->due.inspect = is_watched && link->watcher ? inspect_frame : NULL;
 	link->due.arg = link;
 	wait_out_throttle(link);
 	if (renew_session(link, err) || cf_due_sent(&link->due, p, n, err))
@@ -197,7 +197,13 @@ int cf_link_send(struct cf_link *link, const void *p, size_t n, json_t *evidence
 {
 	note_bytes(evidence, "requestHex", p, n);
 	cf_trail_note_request(p, n);
-	return put(link, p, n, err);
+	return put(link, p, n, true, err);
+}
+
+int cf_link_send_unwatched(struct cf_link *link, const void *p, size_t n, struct kt_err *err)
+{
+	cf_trail_note_request(p, n);
+	return put(link, p, n, false, err);
 }
 
 /* Pieces go out one by one, with a little time between them so that they arrive as such. */
@@ -211,7 +217,7 @@ static int send_pieces(struct cf_link *link, const struct kw_buf *frame, const s
 
 		if (i > 0)
 			kc_wait_close(link->conn, kc_now_ms() + PIECE_GAP_MS);
-		if (put(link, frame->p + at, end - at, err))
+		if (put(link, frame->p + at, end - at, true, err))
 			return err->code;
 		at = end;
 	}
@@ -578,21 +584,4 @@ enum cf_fate cf_link_probe(struct cf_link *link, int api, json_t *evidence)
 	else
 		cf_link_close(link);
 	return fate;
-}
-
-/* One quick response proves that the peer is near, whereas a slow one may only show a busy machine. */
-int cf_link_distance(struct cf_link *link)
-{
-	enum { DISTANT_MS = 20, SAMPLES = 12, TIME_LIMIT_MS = 3000 };
-	int64_t deadline = kc_now_ms() + TIME_LIMIT_MS, shortest = kc_now_ms() - link->sent_at;
-
-	for (int i = 0; i < SAMPLES && shortest >= DISTANT_MS && kc_now_ms() < deadline; i++) {
-		int64_t start = kc_now_ms(), took;
-
-		if (cf_link_fate(link, NULL) != CF_KEPT)
-			return 0;
-		took = kc_now_ms() - start;
-		shortest = took < shortest ? took : shortest;
-	}
-	return shortest < DISTANT_MS ? 0 : (int)shortest;
 }

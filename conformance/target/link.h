@@ -48,13 +48,11 @@ struct cf_link {
 	bool is_cautious;        /* it opens with librdkafka's version of ApiVersions, and not with the newest */
 	bool stranger;           /* its requests are meant to be denied */
 	bool before_login;       /* the broker awaits a SASL exchange, so no request can test the connection */
-	bool seeks_controller;   /* cf_link_call() returns NOT_CONTROLLER at once */
 	bool was_refused;        /* the last failure to connect was because nothing listens there */
 	bool unasked;            /* a frame came on it that answers nothing that was sent */
 	const struct cf_watcher *watcher;   /* or NULL */
 	struct cf_sent_request request;          /* the last one, if there is a watcher */
 	struct kw_slice frame;                   /* its bytes without the size field; only during before_send() */
-	int64_t resends_until;              /* kc_now_ms() at which cf_link_call() stops retrying, or 0 */
 	int64_t throttled_until;            /* kc_now_ms() before which the broker wants no request (KIP-219) */
 	int64_t sent_at;                    /* kc_now_ms() of the last write */
 	int64_t quiet_ms;                   /* for which nothing had been written before that */
@@ -86,6 +84,8 @@ int cf_link_version(struct cf_link *link, int api, int version, int max, struct 
 
 /* Sends bytes as they are and notes them in evidence, an object. */
 int cf_link_send(struct cf_link *link, const void *p, size_t n, json_t *evidence, struct kt_err *err);
+/* The same without evidence, for a read that the watcher is not to see. */
+int cf_link_send_unwatched(struct cf_link *link, const void *p, size_t n, struct kt_err *err);
 /* While it is set, the kernel collects the sent bytes for up to 200 ms. */
 void cf_link_cork(struct cf_link *link, bool is_corked);
 /* Edits a whole frame (lib/wire/edit.h; edits NULL = none) and sends it, in pieces and with the sending side closed
@@ -110,9 +110,18 @@ int cf_link_ask(struct cf_link *link, const char *api, int version, json_t *body
 int cf_link_exchange(struct cf_link *link, int api, int version, json_t *body, json_t **response, struct kt_err *err);
 /* Like cf_link_ask(), but behaves as a client does: sends a portable body (portable.h) in the newest common version,
  * if possible up to max (or CF_LATEST), drops the fields that this version lacks, and retries retriable errors for up
- * to three timeouts, or until link->resends_until if that is set. Under a mutation quota, topics are created and
- * deleted one at a time, with more patience. */
+ * to three timeouts. Under a mutation quota, topics are created and deleted one at a time, with more patience. */
 int cf_link_call(struct cf_link *link, int api, int max, json_t *body, json_t **response, struct kt_err *err);
+
+/* When a call stops retrying. */
+struct cf_retries {
+	int64_t until;           /* kc_now_ms(); 0 for three timeouts */
+	bool seeks_controller;   /* NOT_CONTROLLER is returned at once */
+};
+
+/* cf_link_call() with CF_LATEST, and other retries. */
+int cf_link_call_with(struct cf_link *link, int api, struct cf_retries retries, json_t *body, json_t **response,
+		      struct kt_err *err);
 /* Repeats such a call in older versions while it gets no readable response, if link->limits learns versions. */
 int cf_link_read_any(struct cf_link *link, int api, json_t *body, json_t **response, struct kt_err *err);
 /* errorCode of an answer or a part of it; 0 if it has none. */

@@ -48,9 +48,10 @@ static bool is_not_controller(int code)
 	return code == KW_ERR_NOT_CONTROLLER;
 }
 
-int cf_link_call(struct cf_link *link, int api, int max, json_t *body, json_t **response, struct kt_err *err)
+static int call(struct cf_link *link, int api, int max, struct cf_retries retries, json_t *body, json_t **response,
+		struct kt_err *err)
 {
-	int64_t deadline = link->resends_until ? link->resends_until : cf_resend_deadline(link->timeout);
+	int64_t deadline = retries.until ? retries.until : cf_resend_deadline(link->timeout);
 	int ceiling = cf_limits_ceiling(link->limits, api);
 	struct cf_versions versions = {0, INT16_MAX, max == CF_LATEST ? ceiling : MIN(max, ceiling)};
 	struct cf_port port = {.api = api, .lossy = true};
@@ -60,7 +61,7 @@ int cf_link_call(struct cf_link *link, int api, int max, json_t *body, json_t **
 	*response = NULL;
 	while (ported && ask_within_quota(link, &port, ported, response, err) == 0 &&
 	       !(link->limits && cf_changes_topics(api) && cf_is_over_quota(*response)) &&
-	       !(link->seeks_controller && cf_find_error(*response, is_not_controller)) &&
+	       !(retries.seeks_controller && cf_find_error(*response, is_not_controller)) &&
 	       cf_retry_call(*response, deadline))
 		json_decref(*response);
 	if (*response)
@@ -68,6 +69,17 @@ int cf_link_call(struct cf_link *link, int api, int max, json_t *body, json_t **
 	json_decref(ported);
 	json_decref(body);
 	return err->code;
+}
+
+int cf_link_call(struct cf_link *link, int api, int max, json_t *body, json_t **response, struct kt_err *err)
+{
+	return call(link, api, max, (struct cf_retries){0}, body, response, err);
+}
+
+int cf_link_call_with(struct cf_link *link, int api, struct cf_retries retries, json_t *body, json_t **response,
+		      struct kt_err *err)
+{
+	return call(link, api, CF_LATEST, retries, body, response, err);
 }
 
 static bool is_unanswered(struct cf_link *link, int api, int max, json_t *body)

@@ -142,21 +142,17 @@ void cf_trail_note_stop(void)
 		current->stuck = last_failure();
 }
 
-struct cf_step_failures cf_trail_set_aside(void)
+struct cf_trail_mark cf_trail_mark(void)
 {
-	struct cf_step_failures failures = {0};
-
-	if (current) {
-		failures = current->failures;
-		current->failures = (struct cf_step_failures){0};
-	}
-	return failures;
+	return current ? (struct cf_trail_mark){current->failures, current->timed_out} : (struct cf_trail_mark){0};
 }
 
-void cf_trail_resume(struct cf_step_failures failures)
+void cf_trail_rewind(const struct cf_trail_mark *mark)
 {
-	if (current)
-		current->failures = failures;
+	if (!current)
+		return;
+	current->failures = mark->failures;
+	current->timed_out = mark->timed_out;
 }
 
 /* Describes a frame that has just been sent. Its outcome is 0 if it is no known request. */
@@ -267,6 +263,7 @@ void cf_trail_note_wait(const struct cf_link *link, int code)
 	if (current->cleaning_up)
 		return;
 	current->timed_out |= code == KT_ETIMEOUT;
+	current->has_waited |= code == KT_ETIMEOUT;
 	current->was_closed |= is_closed;
 	current->closed_api = is_closed ? current->failures.encoded.api : current->closed_api;
 	current->was_slow |= code == KT_OK && kc_now_ms() - link->sent_at > current->target->profile->timeout;
@@ -301,7 +298,8 @@ void cf_trail_note_attempt(void)
 {
 	if (!current)
 		return;
-	current->cleaning_up = current->closed_late = current->timed_out = current->was_closed = false;
+	current->cleaning_up = current->closed_late = current->timed_out = current->has_waited = current->was_closed =
+		false;
 	current->topic_error = current->retry_ms = 0;
 	current->step[0] = '\0';
 	current->stuck = (struct cf_failed_request){0};

@@ -16,6 +16,12 @@ struct cf_step_failures {
 	bool is_futile;			  /* the last response had the error of a broken request */
 };
 
+/* The members of a trail that can excuse a step. */
+struct cf_trail_mark {
+	struct cf_step_failures failures;
+	bool timed_out;
+};
+
 struct cf_trail {
 	const struct cf_target *target;
 	const char *case_id;   /* NULL during set-up */
@@ -30,7 +36,8 @@ struct cf_trail {
 	bool peer_down;	  /* the same for one of limits->peers */
 	bool closed_late; /* after the case had its verdict, a connection was closed at another API than closed_api */
 	bool cleaning_up; /* the case has its verdict, so the members below no longer change */
-	bool timed_out;	  /* the kit gave up waiting for a response */
+	bool timed_out;	  /* the kit gave up waiting for a response, other than to a side request */
+	bool has_waited;  /* the same for any request */
 	bool was_closed;  /* the peer closed a connection, or one could not be opened */
 	bool was_slow;	  /* a response took longer than the profile's timeout */
 	int closed_api;	  /* of the last request at which that happened */
@@ -78,9 +85,9 @@ int cf_trail_admit(const struct cf_limits *limits, int api, int version, json_t 
 int cf_trail_ceiling(const struct cf_limits *limits, int api);
 /* The broken request that the current step has met, or NULL. `error` is the code that has failed the step, or 0. */
 const struct cf_break *cf_trail_find_blocker(int error);
-/* The requests between these two are not the step's own, so they cannot block it. */
-struct cf_step_failures cf_trail_set_aside(void);
-void cf_trail_resume(struct cf_step_failures failures);
+/* For cf_side_begin() and cf_side_end(): the second forgets the failures and timeouts since the first. */
+struct cf_trail_mark cf_trail_mark(void);
+void cf_trail_rewind(const struct cf_trail_mark *mark);
 /* Whether a retry is pointless, because the last request has only ever got that error. */
 bool cf_trail_is_futile(void);
 /* The time after which cf_trail_note_waiting() tells the user what the thread waits for; or 0. */

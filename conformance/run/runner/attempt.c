@@ -180,8 +180,8 @@ static void read_trail(const struct cf_target *target, const struct cf_trail *tr
 	result->was_api_served = cf_was_served(target->limits, stuck.api, -1);
 	result->was_version_served = cf_was_served(target->limits, stuck.api, stuck.version);
 	result->was_shape_survived = cf_has_survived(target->limits, stuck.shape);
-	result->has_waited =
-		trail->timed_out || trail->retry_ms >= LONG_RETRY_MS || result->attempt.kind == CF_KIND_CONSUMER_STALLS;
+	result->has_waited = trail->has_waited || trail->retry_ms >= LONG_RETRY_MS ||
+			     result->attempt.kind == CF_KIND_CONSUMER_STALLS;
 	result->was_slow = trail->was_slow;
 	result->has_quota = target->limits->has_quota;
 	log->topic_error = trail->topic_error;

@@ -10,12 +10,12 @@
 enum { TRANSACTION_TIMEOUT_MS = 1000, LEAVE_EPOCH = -1 };
 
 /* Sends a request whose failure is not an error in itself. Returns the response or NULL. */
-static json_t *try_call(struct cf_link *link, int api, json_t *body)
+static json_t *try_call(struct cf_link *link, int api, struct cf_retries retries, json_t *body)
 {
 	struct kt_err ignored = {0};
 	json_t *response;
 
-	cf_link_call(link, api, CF_LATEST, body, &response, &ignored);
+	cf_link_call_with(link, api, retries, body, &response, &ignored);
 	return response;
 }
 
@@ -36,7 +36,8 @@ static struct cf_link *coordinator_link(struct cf_undo *undo, const char *role, 
 
 static bool may_be_open(struct cf_link *link, const char *id)
 {
-	json_t *response = try_call(link, KW_API_DescribeTransactions, json_pack("{s:[s]}", "transactionalIds", id));
+	json_t *response = try_call(link, KW_API_DescribeTransactions, (struct cf_retries){0},
+				    json_pack("{s:[s]}", "transactionalIds", id));
 	const char *state = cf_text(cf_at(response, "transactionStates[0]"), "transactionState");
 	bool open = !response || strcmp(state, "Ongoing") == 0 || strstr(state, "Prepare");
 
@@ -71,42 +72,44 @@ int cf_transaction_abort(struct cf_undo *undo, const char *id, struct kt_err *er
 	return err->code;
 }
 
-static void remove_members(struct cf_link *link, const char *id)
+static void remove_members(struct cf_link *link, struct cf_retries retries, const char *id)
 {
-	json_t *modern = try_call(link, KW_API_ConsumerGroupDescribe, json_pack("{s:[s]}", "groupIds", id));
+	json_t *modern = try_call(link, KW_API_ConsumerGroupDescribe, retries, json_pack("{s:[s]}", "groupIds", id));
 	json_t *member;
 	size_t i;
 
 	json_array_foreach (cf_at(modern, "groups[0].members"), i, member)
-		json_decref(try_call(link, KW_API_ConsumerGroupHeartbeat,
+		json_decref(try_call(link, KW_API_ConsumerGroupHeartbeat, retries,
 				     json_pack("{s:s, s:s, s:i}", "groupId", id, "memberId",
 					       cf_text(member, "memberId"), "memberEpoch", LEAVE_EPOCH)));
 	/* A group with both kinds of members has now become a classic one. */
-	json_t *classic = try_call(link, KW_API_DescribeGroups, json_pack("{s:[s]}", "groups", id));
+	json_t *classic = try_call(link, KW_API_DescribeGroups, retries, json_pack("{s:[s]}", "groups", id));
 
 	json_array_foreach (cf_at(classic, "groups[0].members"), i, member)
-		json_decref(try_call(link, KW_API_LeaveGroup,
+		json_decref(try_call(link, KW_API_LeaveGroup, retries,
 				     json_pack("{s:s, s:s}", "groupId", id, "memberId", cf_text(member, "memberId"))));
 	json_decref(classic);
 	json_decref(modern);
 }
 
 /* Returns whether it is a share group. */
-static bool remove_share_members(struct cf_link *link, const char *id)
+static bool remove_share_members(struct cf_link *link, struct cf_retries retries, const char *id)
 {
-	json_t *response = try_call(link, KW_API_ShareGroupDescribe, json_pack("{s:[s]}", "groupIds", id)), *member;
+	json_t *response = try_call(link, KW_API_ShareGroupDescribe, retries, json_pack("{s:[s]}", "groupIds", id)),
+	       *member;
 	bool found = cf_at(response, "groups[0]") && !cf_error_code(cf_at(response, "groups[0]"));
 	size_t i;
 
 	json_array_foreach (cf_at(response, "groups[0].members"), i, member)
-		json_decref(try_call(link, KW_API_ShareGroupHeartbeat,
+		json_decref(try_call(link, KW_API_ShareGroupHeartbeat, retries,
 				     json_pack("{s:s, s:s, s:i}", "groupId", id, "memberId",
 					       cf_text(member, "memberId"), "memberEpoch", LEAVE_EPOCH)));
 	json_decref(response);
 	return found;
 }
 
-static void delete_configs(struct cf_link *link, const char *id, json_t *names, struct kt_err *err)
+static void delete_configs(struct cf_link *link, struct cf_retries retries, const char *id, json_t *names,
+			   struct kt_err *err)
 {
 	enum { DELETE = 1 };
 	json_t *deletions = json_array(), *response = NULL, *name;
@@ -116,10 +119,10 @@ static void delete_configs(struct cf_link *link, const char *id, json_t *names, 
 	json_array_foreach (names, i, name)
 		json_array_append_new(deletions,
 				      json_pack("{s:O, s:i, s:n}", "name", name, "configOperation", DELETE, "value"));
-	cf_link_call(link, KW_API_IncrementalAlterConfigs, CF_LATEST,
-		     json_pack("{s:[{s:i, s:s, s:o}]}", "resources", "resourceType", CF_CONFIG_GROUP, "resourceName",
-			       id, "configs", deletions),
-		     &response, err);
+	cf_link_call_with(link, KW_API_IncrementalAlterConfigs, retries,
+			  json_pack("{s:[{s:i, s:s, s:o}]}", "resources", "resourceType", CF_CONFIG_GROUP,
+				    "resourceName", id, "configs", deletions),
+			  &response, err);
 	code = cf_error_code(cf_at(response, "responses[0]"));
 	if (code)
 		kt_fail(err, KT_EPEER, "the configs of group %s cannot be deleted: %s", id, kw_error_name(code));
@@ -127,7 +130,7 @@ static void delete_configs(struct cf_link *link, const char *id, json_t *names, 
 }
 
 /* For a broker that does not describe group configs. It may not know them either, so errors are ignored. */
-static void delete_usual_configs(struct cf_link *link, const char *id)
+static void delete_usual_configs(struct cf_link *link, struct cf_retries retries, const char *id)
 {
 	static const char *const usual[] = {"share.auto.offset.reset",	     "share.delivery.count.limit",
 					    "share.heartbeat.interval.ms",   "share.isolation.level",
@@ -136,15 +139,15 @@ static void delete_usual_configs(struct cf_link *link, const char *id)
 	for (size_t i = 0; i < sizeof usual / sizeof *usual; i++) {
 		json_t *names = json_pack("[s]", usual[i]);
 
-		delete_configs(link, id, names, &(struct kt_err){0});
+		delete_configs(link, retries, id, names, &(struct kt_err){0});
 		json_decref(names);
 	}
 }
 
 /* Kafka keeps a group's configs when the group is deleted, and before it exists. */
-static void remove_configs(struct cf_link *link, const char *id, struct kt_err *err)
+static void remove_configs(struct cf_link *link, struct cf_retries retries, const char *id, struct kt_err *err)
 {
-	json_t *described = cf_read_configs(link, CF_CONFIG_GROUP, id, &(struct kt_err){0});
+	json_t *described = cf_read_configs_with(link, retries, CF_CONFIG_GROUP, id, &(struct kt_err){0});
 	json_t *result = cf_at(described, "results[0]"), *names = json_array(), *config;
 	size_t i;
 
@@ -152,9 +155,9 @@ static void remove_configs(struct cf_link *link, const char *id, struct kt_err *
 		if (cf_integer(config, "configSource", 0) == KW_SOURCE_GROUP)
 			json_array_append(names, json_object_get(config, "name"));
 	if (json_array_size(names) > 0)
-		delete_configs(link, id, names, err);
+		delete_configs(link, retries, id, names, err);
 	else if (!result || (cf_error_code(result) && !cf_is_denial(cf_error_code(result))))
-		delete_usual_configs(link, id);
+		delete_usual_configs(link, retries, id);
 	json_decref(described);
 	json_decref(names);
 }
@@ -170,17 +173,17 @@ int cf_group_delete(struct cf_undo *undo, const char *id, struct kt_err *err)
 	if (!link)
 		return err->code;
 	/* An error that outlasts one of these requests would outlast each of them. */
-	link->resends_until = cf_resend_deadline(link->timeout);
-	is_share = has_shares && remove_share_members(link, id);
+	struct cf_retries retries = {.until = cf_resend_deadline(link->timeout)};
+
+	is_share = has_shares && remove_share_members(link, retries, id);
 	if (is_share)
-		remove_configs(link, id, &config_err);
+		remove_configs(link, retries, id, &config_err);
 	else
-		remove_members(link, id);
-	cf_link_call(link, KW_API_DeleteGroups, CF_LATEST, json_pack("{s:[s]}", "groupsNames", id), &response, err);
+		remove_members(link, retries, id);
+	cf_link_call_with(link, KW_API_DeleteGroups, retries, json_pack("{s:[s]}", "groupsNames", id), &response, err);
 	code = cf_error_code(cf_at(response, "results[0]"));
 	if (has_shares && !is_share && code == KW_ERR_GROUP_ID_NOT_FOUND)
-		remove_configs(link, id, &config_err);
-	link->resends_until = 0;
+		remove_configs(link, retries, id, &config_err);
 	if (code && code != KW_ERR_GROUP_ID_NOT_FOUND) {
 		note_error(undo, code);
 		if (code == KW_ERR_NON_EMPTY_GROUP)

@@ -58,7 +58,7 @@ struct trials {
 };
 
 /* Returns the error code. The topic is really created, because a gateway may not apply its rules to validateOnly. */
-static int try_topic(struct trials *trials, struct cf_new_topic topic)
+static int try_topic_with(struct trials *trials, struct cf_new_topic topic, struct cf_retries retries)
 {
 	const struct cf_target *target = trials->target;
 	json_t *own = json_sprintf("%s%s-0-trial%d", target->profile->topicPrefix, trials->run_name, trials->count++);
@@ -67,8 +67,8 @@ static int try_topic(struct trials *trials, struct cf_new_topic topic)
 	json_t *response;
 
 	topic.name = json_string_value(name);
-	cf_link_call(&trials->link, KW_API_CreateTopics, CF_LATEST, cf_new_topic_request(target, &topic), &response,
-		     &(struct kt_err){0});
+	cf_link_call_with(&trials->link, KW_API_CreateTopics, retries, cf_new_topic_request(target, &topic), &response,
+			  &(struct kt_err){0});
 	int error = response ? cf_error_code(cf_at(response, "topics[0]")) : NO_RESPONSE;
 
 	if (response)
@@ -86,6 +86,11 @@ static int try_topic(struct trials *trials, struct cf_new_topic topic)
 	json_decref(name);
 	json_decref(own);
 	return error;
+}
+
+static int try_topic(struct trials *trials, struct cf_new_topic topic)
+{
+	return try_topic_with(trials, topic, (struct cf_retries){0});
 }
 
 static bool is_final(int error)
@@ -112,13 +117,12 @@ static int try_at_controller(struct trials *trials)
 	json_t *controller = cf_at(target->metadata, path);
 	int id = (int)cf_integer(controller, "nodeId", target->broker_id), error = KW_ERR_NOT_CONTROLLER;
 
-	trials->link.seeks_controller = id != target->broker_id;
 	for (int i = 0; i < CONTROLLER_TRIES && error == KW_ERR_NOT_CONTROLLER; i++) {
 		if (i > 0)
 			kc_wait(-1, 0, kc_now_ms() + ELECTION_MS);
-		error = try_topic(trials, (struct cf_new_topic){0});
+		error = try_topic_with(trials, (struct cf_new_topic){0},
+				       (struct cf_retries){.seeks_controller = id != target->broker_id});
 	}
-	trials->link.seeks_controller = false;
 	if (error != KW_ERR_NOT_CONTROLLER || id == target->broker_id ||
 	    cf_node_address(controller, target->host, &target->port, &(struct kt_err){0}))
 		return error;

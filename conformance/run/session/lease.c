@@ -15,10 +15,9 @@ static bool create_topic(void *arg, const char *name)
 	struct cf_link link = cf_target_broker(target);
 	json_t *response = NULL;
 
-	link.seeks_controller = true;
-	cf_link_call(&link, KW_API_CreateTopics, CF_LATEST,
-		     cf_new_topic_request(target, &(struct cf_new_topic){.name = name}), &response,
-		     &(struct kt_err){0});
+	cf_link_call_with(&link, KW_API_CreateTopics, (struct cf_retries){.seeks_controller = true},
+			  cf_new_topic_request(target, &(struct cf_new_topic){.name = name}), &response,
+			  &(struct kt_err){0});
 	int error = cf_error_code(cf_at(response, "topics[0]"));
 
 	cf_link_close(&link);

@@ -116,32 +116,31 @@ json_t *cf_leftovers_find(const struct cf_target *target, enum cf_leftover kind,
 }
 
 /* Closes the link. Returns the response, or NULL with `err`. */
-static json_t *delete_topic_at(struct cf_link link, json_t *name, struct kt_err *err)
+static json_t *delete_topic_at(struct cf_link link, struct cf_retries retries, json_t *name, struct kt_err *err)
 {
 	json_t *response;
 
 	/* Each version has only one of the two lists. */
-	cf_link_call(&link, KW_API_DeleteTopics, CF_LATEST,
-		     json_pack("{s:[O], s:[{s:O}], s:i}", "topicNames", name, "topics", "name", name, "timeoutMs",
-			       DELETE_TIMEOUT_MS),
-		     &response, err);
+	cf_link_call_with(&link, KW_API_DeleteTopics, retries,
+			  json_pack("{s:[O], s:[{s:O}], s:i}", "topicNames", name, "topics", "name", name, "timeoutMs",
+				    DELETE_TIMEOUT_MS),
+			  &response, err);
 	cf_link_close(&link);
 	return response;
 }
 
 int cf_leftover_delete_topic(const struct cf_target *target, json_t *name, struct kt_err *err)
 {
-	struct cf_link link = cf_target_broker(target);
 	char text[NAME_SIZE], why[400], controller[32];
 	struct kt_err failure = {0};
 	json_t *response, *topic;
 
-	link.seeks_controller = true;
-	response = delete_topic_at(link, name, &failure);
+	response = delete_topic_at(cf_target_broker(target), (struct cf_retries){.seeks_controller = true}, name,
+				   &failure);
 	if (cf_error_code(cf_at(response, "responses[0]")) == KW_ERR_NOT_CONTROLLER) {
 		json_decref(response);
 		snprintf(controller, sizeof controller, "%lld", cf_integer(target->metadata, "controllerId", -1));
-		response = delete_topic_at(cf_target_node(target, controller), name, &failure);
+		response = delete_topic_at(cf_target_node(target, controller), (struct cf_retries){0}, name, &failure);
 	}
 	topic = cf_at(response, "responses[0]");
 	if (cf_error_code(topic) && cf_error_code(topic) != KW_ERR_UNKNOWN_TOPIC_OR_PARTITION)

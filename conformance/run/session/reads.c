@@ -63,13 +63,19 @@ json_t *cf_topic_metadata(struct cf_session *session, const char *topic, struct 
 	return read_metadata(cf_session_lookup(session), topic, false, err);
 }
 
-json_t *cf_read_configs(struct cf_link *link, enum cf_config_resource type, const char *resource, struct kt_err *err)
+json_t *cf_read_configs_with(struct cf_link *link, struct cf_retries retries, enum cf_config_resource type,
+			     const char *resource, struct kt_err *err)
 {
 	json_t *response;
 
-	cf_link_call(link, KW_API_DescribeConfigs, CF_LATEST, cf_describe_configs_body((int)type, resource), &response,
-		     err);
+	cf_link_call_with(link, KW_API_DescribeConfigs, retries, cf_describe_configs_body((int)type, resource),
+			  &response, err);
 	return response;
+}
+
+json_t *cf_read_configs(struct cf_link *link, enum cf_config_resource type, const char *resource, struct kt_err *err)
+{
+	return cf_read_configs_with(link, (struct cf_retries){0}, type, resource, err);
 }
 
 json_t *cf_read_broker_config(const struct cf_target *target, const char *name, struct kt_err *err)

@@ -25,6 +25,8 @@ json_t *cf_topic_metadata(struct cf_session *session, const char *topic, struct 
 
 /* Returns a new DescribeConfigs response with all configs of a resource; NULL with err. */
 json_t *cf_read_configs(struct cf_link *link, enum cf_config_resource type, const char *resource, struct kt_err *err);
+json_t *cf_read_configs_with(struct cf_link *link, struct cf_retries retries, enum cf_config_resource type,
+			     const char *resource, struct kt_err *err);
 /* Returns a new DescribeConfigs response with one config of the tested broker; NULL with err. */
 json_t *cf_read_broker_config(const struct cf_target *target, const char *name, struct kt_err *err);
 

@@ -93,18 +93,25 @@ void cf_side_begin(struct cf_session *session, struct cf_step_state *side)
 {
 	*side = *session->current;
 	side->outer = session->current;
+	side->trail = cf_trail_mark();
 	side->asked = json_object();
 	report_to(session, side);
 }
 
 /* The connections are shared, so the step must know what has happened on them. */
-void cf_side_end(struct cf_session *session)
+static void leave_side(struct cf_session *session)
 {
 	struct cf_step_state *side = session->current;
 
 	side->outer->routing = side->routing;
 	report_to(session, side->outer);
 	json_decref(side->asked);
+}
+
+void cf_side_end(struct cf_session *session)
+{
+	cf_trail_rewind(&session->current->trail);
+	leave_side(session);
 }
 
 void cf_side_merge(struct cf_session *session)
@@ -116,7 +123,7 @@ void cf_side_merge(struct cf_session *session)
 	side->outer->has_acknowledged = side->has_acknowledged;
 	side->outer->suspicion = side->suspicion;
 	json_object_update(side->outer->asked, side->asked);
-	cf_side_end(session);
+	leave_side(session);
 }
 
 void cf_set_obstacle(struct cf_session *session, struct cf_sighting sighting)

@@ -93,9 +93,9 @@ void cf_step_end(struct cf_session *session);
 /* Begins side requests: those that a step needs, but that must neither fail nor excuse it. Until one of the next two
  * functions ends them, their obstacles and evidence go to `side`, which starts as a copy of the step's state. */
 void cf_side_begin(struct cf_session *session, struct cf_step_state *side);
-/* Ends the side requests, and drops their obstacle and evidence. */
+/* Ends the side requests, and drops their obstacle, evidence, errors and timeouts. */
 void cf_side_end(struct cf_session *session);
-/* Ends the side requests, and gives their obstacle and evidence to the step. */
+/* Ends the side requests, and gives all of that to the step. */
 void cf_side_merge(struct cf_session *session);
 
 /* Whether the send guard has stopped a request of the current step. */

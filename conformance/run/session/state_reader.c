@@ -83,7 +83,8 @@ static const void *exchange(struct cf_state_reader *reader, const struct kc_requ
 	kw_buf_init(&frame, 0);
 	reader->has_sent = true;
 	if (!kc_encode(link->conn, request->api, version, request->body, &frame, NULL, err) &&
-	    !cf_link_send(link, frame.p, frame.n, NULL, err) && !cf_link_receive_frame(link, NULL, &received, err) &&
+	    !cf_link_send_unwatched(link, frame.p, frame.n, err) &&
+	    !cf_link_receive_frame(link, NULL, &received, err) &&
 	    (kc_read_response(request->api, version, received, &reader->arena, &response) ||
 	     response.defect == KC_INVALID_ENCODING))
 		kt_fail(err, KT_ECORRUPT, "the response to %s cannot be read", kw_api_name(request->api));
@@ -195,17 +196,15 @@ int cf_state_read(struct cf_state_reader *reader, const struct kc_claim *claim, 
 {
 	if (reader->silence.code)
 		return kt_fail(err, KT_EABSENT, "%s", reader->silence.text);
-	reader->link = choose_link(reader, claim, owner);
-	const struct cf_watcher *watcher = reader->link->watcher;
-	struct cf_step_failures of_step = cf_trail_set_aside();
+	struct cf_step_state side;
 
-	reader->link->watcher = NULL;
+	cf_side_begin(reader->session, &side);
+	reader->link = choose_link(reader, claim, owner);
 	if (claim->state == KC_STATE_PARTITIONS || claim->state == KC_STATE_REPLICAS || claim->state == KC_STATE_LEADER)
 		check_metadata(reader, err);
 	if (!err->code)
 		kc_claim_read((struct kc_channel){call, reader}, claim, &reader->arena, reading, err);
-	reader->link->watcher = watcher;
-	cf_trail_resume(of_step);
+	cf_side_end(reader->session);
 	if (cf_is_unanswered(err->code))
 		reader->silence = *err;
 	return err->code;

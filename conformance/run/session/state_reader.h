@@ -1,8 +1,8 @@
 /* Reads the state that a claim is about (lib/client/claim.h), beside the requests of a case.
  *
- * It has connections of its own, which the watcher does not see, and always the run's main login. A broker that does
- * not respond to an API would cost every case a timeout, so a case ends its reads at the first silence, and the run
- * stops using an API that has never responded. */
+ * Its requests are side requests, which the watcher does not see, and always have the run's main login. A broker that
+ * does not respond to an API would cost every case a timeout, so a case ends its reads at the first silence, and the
+ * run stops using an API that has never responded. */
 #ifndef KASSAY_CONFORMANCE_SESSION_STATE_READER_H
 #define KASSAY_CONFORMANCE_SESSION_STATE_READER_H
 

@@ -5,6 +5,7 @@
 #include "conformance/base/attempts.h"
 #include "conformance/suite/step.h"
 #include "conformance/target/target.h"
+#include "conformance/target/trail.h"
 
 enum cf_role { CF_TO_BROKER, CF_TO_CONTROLLER, CF_TO_LEADER, CF_TO_GROUP, CF_TO_TRANSACTION };
 
@@ -57,6 +58,7 @@ struct cf_step_state {
 
 	/* For side requests; see cf_side_begin(). */
 	struct cf_step_state *outer;	    /* of the step that sends them */
+	struct cf_trail_mark trail;	    /* as it was before them */
 	const struct cf_address *bootstrap; /* the broker that replaces the tested one, or NULL */
 	bool expects_unknown_topics;	    /* so that error does not make the routes stale */
 };
