@@ -6,7 +6,7 @@ linted = $(shell find lib $(PROGRAMS) fixtures docs -name '$(1)' | \
 FILES ?= $(filter $(CHANGED),$(call linted,*.c))
 
 .PHONY: lint format tidy lint-python
-assessors = $(patsubst %,$(OBJ)/conformance/report/%.o,blame impact stand_in validation causes grades)
+assessors = $(patsubst %,$(OBJ)/conformance/report/%.o,blame impact absent_clients validation causes grades)
 
 lint: $(patsubst %.c,$(OBJ)/%.o,$(wildcard conformance/run/runner/*.c) conformance/base/difference.c) $(assessors)
 	@fixtures/scripts/lint.sh '$(subst %,*,$(filter %.sh .ci/run \%,$(CHANGED)))'

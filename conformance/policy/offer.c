@@ -363,7 +363,7 @@ static bool judge_response(struct cf_offer *offer, struct flight *flight, struct
 	return resends;
 }
 
-/* With acks=0, a probe behind the request shows that the broker has dealt with it. */
+/* With acks=0, a ping behind the request shows that the broker has dealt with it. */
 static void await_one_way(struct cf_offer *offer, struct flight *flight, struct violation *first)
 {
 	cf_request_skip(&flight->sent, &flight->response);
@@ -405,7 +405,7 @@ static void await_response(struct cf_offer *offer, struct flight *flight, struct
 	}
 }
 
-static void probe_after_rejection(struct cf_offer *offer, struct cf_link *link, struct violation *first)
+static void ping_after_rejection(struct cf_offer *offer, struct cf_link *link, struct violation *first)
 {
 	enum cf_fate fate = cf_link_fate(link, NULL);
 
@@ -435,7 +435,7 @@ static void settle(struct cf_offer *offer, json_t *args, struct flight *flight, 
 		out->evidence = json_incref(flight->response.evidence);
 	}
 	if (!err->code && offer->rejected != rejected && flight->sent.link->conn)
-		probe_after_rejection(offer, flight->sent.link, first);
+		ping_after_rejection(offer, flight->sent.link, first);
 }
 
 static void exchange(struct cf_offer *offer, json_t *args, struct violation *first, struct cf_outcome *out,

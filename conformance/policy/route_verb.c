@@ -41,10 +41,10 @@ static struct cf_sighting find_validation_obstacle(const struct cf_route *a)
 }
 
 /* Whether the target accepts the illegal value for a topic, but applies another one. */
-static bool overrides(struct cf_route probe)
+static bool overrides(struct cf_route trial)
 {
-	json_t *state = cf_route_effect(&probe, cf_route_alter, false);
-	bool is_overridden = !probe.error && !cf_route_breaks_rule(&probe, state);
+	json_t *state = cf_route_effect(&trial, cf_route_alter, false);
+	bool is_overridden = !trial.error && !cf_route_breaks_rule(&trial, state);
 
 	json_decref(state);
 	return is_overridden;
@@ -122,14 +122,14 @@ static void require_control(struct cf_route control, cf_route_fn *request)
 }
 
 /* An assignment cannot ask for the default replication factor, so that is read from the legal topic. */
-static int default_replicas(struct cf_route probe)
+static int default_replicas(struct cf_route trial)
 {
-	probe.rule = &(struct cf_rule){.kind = CF_RULE_REPLICAS};
-	json_t *state = cf_route_observe(&probe);
+	trial.rule = &(struct cf_rule){.kind = CF_RULE_REPLICAS};
+	json_t *state = cf_route_observe(&trial);
 	int count = cf_rule_count(cf_text(state, "value"));
 
 	if (!count)
-		kt_fail(probe.err, KT_EPEER, "Metadata lists no replicas for the topic %s", probe.resource);
+		kt_fail(trial.err, KT_EPEER, "Metadata lists no replicas for the topic %s", trial.resource);
 	json_decref(state);
 	return count;
 }
@@ -251,17 +251,17 @@ static void try_values(struct cf_route a, cf_route_fn *request)
 }
 
 /* Whether validateOnly applies nothing and shows which values are accepted. */
-static bool can_validate(struct cf_route probe)
+static bool can_validate(struct cf_route trial)
 {
 	struct cf_outcome out = {0};
 	struct kt_err err = {0};
 
-	probe.out = &out;
-	probe.err = &err;
-	bool is_overridden = overrides(probe);
+	trial.out = &out;
+	trial.err = &err;
+	bool is_overridden = overrides(trial);
 
 	cf_outcome_fini(&out);
-	return !is_overridden && !err.code && !find_validation_obstacle(&probe).obstacle;
+	return !is_overridden && !err.code && !find_validation_obstacle(&trial).obstacle;
 }
 
 static int run_route(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)

@@ -4,7 +4,7 @@
 #include <sys/param.h>
 
 #include "conformance/base/protocol.h"
-#include "conformance/report/stand_in.h"
+#include "conformance/report/absent_clients.h"
 
 const char *const cf_rank_words[] = {"no-connection", "ordinary-task", "crash",		 "wrong-data",
 				     "harmful-input", "further-task",  "accepted-input", "difference"};
@@ -73,7 +73,7 @@ static struct cf_impact impact_on_clients(const struct cf_row *row, const struct
 		impact.rating = row->own.kind == CF_KIND_CANNOT_CONNECT ? CF_FAILS
 				: row->client.fails_task		? cf_task_rating(row)
 									: CF_LIMITED;
-	} else if (!row->event && cf_stand_in_clients(row, coverage, result, &impact.clients)) {
+	} else if (!row->event && cf_absent_clients_stopped(row, coverage, result, &impact.clients)) {
 		impact.stands_in = true;
 		impact.rating = row->own.kind == CF_KIND_MISSING_FEATURE ? CF_LIMITED : CF_FAILS;
 	} else if (coverage && row->workflow == coverage->workflow && cf_is_essential(row) && row->breaks_workflow &&

@@ -54,7 +54,7 @@ struct cf_outcome {
 	char field[100];      /* that is wrong in that case, or "" */
 	bool is_side_check;   /* what has failed only reads, and is not the case's subject, so the case can go on */
 	int64_t idle_ms;      /* if the connection ended instead of a response: how long it had been quiet */
-	bool session_ended;   /* an expired SASL session may have cost the step a response or a probe */
+	bool session_ended;   /* an expired SASL session may have cost the step a response or a ping */
 };
 
 #define CF_SESSION_ENDED                                                                                  \

@@ -14,7 +14,7 @@
 #include "lib/client/wait.h"
 
 /* A broker may close some connections at random, but hardly this many new ones in a row. */
-enum { PROBES = 4 };
+enum { PINGS = 4 };
 /* After a timeout, a link is opened again this much later. */
 enum { REOPEN_MS = 500 };
 
@@ -65,8 +65,8 @@ static bool is_cut(int code)
 /* Leaves the link open if the broker serves it. */
 static bool is_down(struct cf_link *link, bool was_dropped)
 {
-	/* A close while no request is under way is no such accident, so one probe decides, before a restart ends. */
-	int requests = was_dropped ? 1 : 1 + PROBES;
+	/* A close while no request is under way is no such accident, so one ping decides, before a restart ends. */
+	int requests = was_dropped ? 1 : 1 + PINGS;
 
 	if (was_dropped)
 		cf_link_close(link);

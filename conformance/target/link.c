@@ -519,7 +519,7 @@ static bool send_probe(struct cf_link *link, int api, int32_t *correlation)
 		while (cf_due_has(&link->due, *correlation))
 			*correlation = (int32_t)((uint32_t)*correlation + 1);
 		kw_wr32(frame.p + CORRELATION_AT, (uint32_t)*correlation);
-		sent = put(link, frame.p, frame.n, &err) == 0;
+		sent = put(link, frame.p, frame.n, true, &err) == 0;
 	}
 	kw_buf_fini(&frame);
 	json_decref(body);
@@ -571,9 +571,9 @@ static enum cf_fate find_fate(struct cf_link *link, int api, json_t *evidence)
 	return await(link, NULL, evidence) == CF_UNASKED ? CF_UNASKED : CF_CLOSED;
 }
 
-enum cf_fate cf_link_probe(struct cf_link *link, int api, json_t *evidence)
+enum cf_fate cf_link_ping(struct cf_link *link, int api, json_t *evidence)
 {
-	bool was_due = link->conn && kc_reauth_due(link->conn); /* the probe's attempt to renew resets this */
+	bool was_due = link->conn && kc_reauth_due(link->conn); /* the ping's attempt to renew resets this */
 	enum cf_fate fate = find_fate(link, api, evidence);
 
 	cf_trail_note_wait(link, fate == CF_SILENT ? KT_ETIMEOUT : fate == CF_CLOSED ? KT_ECLOSED : KT_OK);

@@ -132,10 +132,10 @@ const char *cf_error_text(json_t *answer, char *buf, size_t size);
 /* What became of the connection: asks `api` on it and waits for the answer. That is ApiVersions, or Metadata, which a
  * proxy must forward. Frames that come before it, late answers and those that nobody asked for, are noted in evidence,
  * which may be NULL. Closes the link unless it is kept. A close by the peer is CF_CLOSED or CF_EXPIRED. */
-enum cf_fate cf_link_probe(struct cf_link *link, int api, json_t *evidence);
+enum cf_fate cf_link_ping(struct cf_link *link, int api, json_t *evidence);
 static inline enum cf_fate cf_link_fate(struct cf_link *link, json_t *evidence)
 {
-	return cf_link_probe(link, KW_API_ApiVersions, evidence);
+	return cf_link_ping(link, KW_API_ApiVersions, evidence);
 }
 /* The round trip in ms, or 0 if the peer is near. Call it right after a response. */
 int cf_link_distance(struct cf_link *link);

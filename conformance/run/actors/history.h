@@ -167,7 +167,7 @@ struct cf_history {
 	struct cf_transaction *transactions;
 	struct cf_share_group *share_groups;
 	struct cf_racer *racer; /* or NULL */
-	bool out_of_memory;	/* the history is incomplete, and the spares stand in for new objects */
+	bool out_of_memory;	/* the history is incomplete, and the spares replace new objects */
 	struct cf_partition spare_partition;
 	struct cf_log spare;
 	json_int_t clock;     /* orders commits and the ends of transactions */

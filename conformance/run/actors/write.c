@@ -131,8 +131,8 @@ static int assume_appended(struct cf_call *call, struct flight *flight)
 
 	cf_request_skip(&flight->request, call->out);
 	/* A proxy may respond to ApiVersions by itself, before the broker has closed the connection. */
-	fate = cf_link_probe(flight->request.link, is_misrouted ? KW_API_Metadata : KW_API_ApiVersions,
-			     call->out->evidence);
+	fate = cf_link_ping(flight->request.link, is_misrouted ? KW_API_Metadata : KW_API_ApiVersions,
+			    call->out->evidence);
 	if (is_misrouted && fate == CF_CLOSED) {
 		cf_ledgers_note_close(call->run, flight->request.link);
 		return KW_ERR_NOT_LEADER_OR_FOLLOWER;

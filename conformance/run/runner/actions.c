@@ -46,15 +46,15 @@ void cf_explain_lost_broker(struct cf_runner *runner, const struct cf_scheduler 
 	json_t *suspects = json_array(), *why = json_string(runner->stopped);
 	const struct cf_attempt_log *culprit = NULL;
 
-	for (const struct cf_task *task = sched->tasks; task < sched->tasks + sched->count; task++) {
-		const struct cf_attempt_log *log = cf_log_of(task->last);
+	for (const struct cf_unit *unit = sched->units; unit < sched->units + sched->count; unit++) {
+		const struct cf_attempt_log *log = cf_log_of(unit->last);
 
-		if (!log || task->broker_epoch + 1 != sched->broker_epoch || cf_is_crash_finding(task) ||
+		if (!log || unit->broker_epoch + 1 != sched->broker_epoch || cf_is_crash_finding(unit) ||
 		    !(log->result.is_lost || log->result.is_down))
 			continue;
 		json_array_append_new(suspects,
 				      json_pack("{s:s, s:O*}", "id", cf_text(log->row, "id"), "request", log->request));
-		if (cf_is_sole_cause(task) || log->result.restart_fault)
+		if (cf_is_sole_cause(unit) || log->result.restart_fault)
 			culprit = log;
 	}
 	if (culprit)
@@ -75,8 +75,8 @@ static struct cf_break complete_break(const struct cf_runner *runner, const stru
 {
 	struct cf_break entry = action->request;
 
-	cf_task_id(sched, action->task, entry.cause);
-	entry.is_known = cf_conclude(sched, action->task).is_known;
+	cf_unit_id(sched, action->unit, entry.cause);
+	entry.is_known = cf_conclude(sched, action->unit).is_known;
 	entry.baseline_has_way = cf_baseline_case(runner->baseline, entry.cause)->has_broken_api;
 	return entry;
 }
@@ -141,7 +141,7 @@ static void give_up(struct cf_runner *runner, const struct cf_attempt_log *log)
 
 bool cf_action_run(struct cf_runner *runner, const struct cf_scheduler *sched, const struct cf_sched_action *action)
 {
-	const struct cf_attempt_log *log = cf_log_of(sched->tasks[action->task].last);
+	const struct cf_attempt_log *log = cf_log_of(sched->units[action->unit].last);
 
 	switch (action->command) {
 	case CF_DO_PING:

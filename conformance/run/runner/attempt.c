@@ -62,7 +62,7 @@ static bool wants_retry(const struct cf_attempt_spec *spec, const struct cf_atte
 	const struct cf_item *item = item_of(spec);
 	const struct cf_attempt *attempt = &log->result.attempt;
 
-	return !spec->is_repeat && spec->mode.purpose != CF_PURPOSE_PROBE && !attempt->obstacle &&
+	return !spec->is_repeat && spec->mode.purpose != CF_PURPOSE_RECHECK && !attempt->obstacle &&
 	       !cf_shows_wrong_data(attempt) && !item->ages && !cf_instance_bounce(&item->instance) &&
 	       ((cf_row_fails_task(log->row) && strcmp(cf_text(log->row, "task"), CF_ORDINARY_TASK) == 0) ||
 		cf_baseline_wants_repeat(spec->runner->baseline, log->result.rows[CF_WHOLE]));
@@ -86,7 +86,7 @@ static void read_row(const struct cf_attempt_spec *spec, struct cf_attempt_log *
 	result->has_own_symptom = cf_row_client_report(row) != NULL;
 	result->has_client_failed = json_object_get(cf_row_client_report(row), "failure") != NULL;
 	result->wants_retry = wants_retry(spec, log);
-	result->like_basic = CF_NO_TASK;
+	result->like_basic = CF_NO_UNIT;
 	/* The restarting step compares the log before and after. What another step misses may never have been stored.
 	 */
 	result->loses_records = result->weighed == CF_FAIL && result->attempt.kind == CF_KIND_LOST &&

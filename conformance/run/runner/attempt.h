@@ -14,7 +14,7 @@ struct cf_attempt_log {
 	bool misses_aged_data;		      /* see struct cf_aging */
 	json_t *shared_change;		      /* see struct cf_run */
 	int topic_error;		      /* see struct cf_trail */
-	const struct cf_attempt_log *earlier; /* the log of the task's previous attempt, or NULL */
+	const struct cf_attempt_log *earlier; /* the log of the unit's previous attempt, or NULL */
 };
 
 /* The log that contains a result; NULL for NULL. */

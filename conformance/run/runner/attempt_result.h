@@ -8,8 +8,8 @@
 #include "conformance/suite/access.h"
 #include "conformance/target/broken.h"
 
-/* In place of the index of a task. */
-#define CF_NO_TASK SIZE_MAX
+/* In place of the index of a unit. */
+#define CF_NO_UNIT SIZE_MAX
 
 /* The stages of a run: the basic checks; the ordinary tasks of the real clients; their further tasks, the core cases
  * and the cases on rules; all other cases. */
@@ -102,7 +102,7 @@ struct cf_attempt_result {
 	bool has_client_failed; /* a real client has reported a failure */
 	bool wants_retry;	/* a real client has failed, or the symptom is flaky in the baseline */
 	bool loses_records;	/* a restart has lost its records */
-	size_t like_basic;	/* the broken basic that has all of its symptoms, or CF_NO_TASK */
+	size_t like_basic;	/* the broken basic that has all of its symptoms, or CF_NO_UNIT */
 
 	/* Of a basic. */
 	bool stops_clients;	/* its failure would stop every client */
@@ -126,7 +126,7 @@ static inline enum cf_kind cf_set_up_kind(const struct cf_attempt_result *result
 	return outcome == CF_GOT_SILENCE || outcome == CF_GOT_CLOSE ? CF_KIND_NO_RESPONSE : CF_KIND_REJECTED;
 }
 
-/* Whether the attempt has failed or is inconclusive, and was not blocked by another task's fault. */
+/* Whether the attempt has failed or is inconclusive, and was not blocked by another unit's fault. */
 static inline bool cf_is_unsuccessful(const struct cf_attempt_result *result)
 {
 	return (result->weighed == CF_FAIL || result->weighed == CF_INCONCLUSIVE) && !result->is_blocked;

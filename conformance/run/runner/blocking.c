@@ -13,7 +13,7 @@ void cf_break_enqueue(struct cf_scheduler *sched, size_t cause, struct cf_break 
 {
 	sched->has_break.has[request.request.api] = true;
 	cf_action_enqueue(sched, (struct cf_sched_action){.command = CF_DO_ADD_BREAK,
-							  .task = cause,
+							  .unit = cause,
 							  .request = request,
 							  .lowest_version = lowest_version});
 }
@@ -23,14 +23,14 @@ void cf_break_enqueue(struct cf_scheduler *sched, size_t cause, struct cf_break 
  * differ only in their contents, so budget.c decides which of them a crash stands for. */
 void cf_withhold_request(struct cf_scheduler *sched, size_t cause, const struct cf_attempt_result *result)
 {
-	const struct cf_task *task = &sched->tasks[cause];
+	const struct cf_unit *unit = &sched->units[cause];
 	struct cf_break entry = {.request = result->stuck, .is_withheld = true};
-	bool is_crash = task->blame != CF_UNBLAMED;
+	bool is_crash = unit->blame != CF_UNBLAMED;
 	int api = entry.request.api;
 
-	if (entry.request.outcome != CF_GOT_SILENCE || task->info->is_staggered || api == KW_API_ApiVersions ||
-	    api >= KC_API_KEYS || (is_crash && task->info->tests_rules) ||
-	    (task->role == CF_ROLE_CASE && task->info->stage == CF_BASICS) ||
+	if (entry.request.outcome != CF_GOT_SILENCE || unit->info->is_staggered || api == KW_API_ApiVersions ||
+	    api >= KC_API_KEYS || (is_crash && unit->info->tests_rules) ||
+	    (unit->role == CF_ROLE_CASE && unit->info->stage == CF_BASICS) ||
 	    cf_conclude(sched, cause).verdict != CF_FAIL)
 		return;
 	entry.has_one_shape = result->was_version_served || (is_crash && !sched->has_break.has[api]);
@@ -40,109 +40,109 @@ void cf_withhold_request(struct cf_scheduler *sched, size_t cause, const struct 
 	cf_break_enqueue(sched, cause, entry, entry.request.version);
 }
 
-static size_t crashing_version(const struct cf_scheduler *sched, const struct cf_task *task)
+static size_t crashing_version(const struct cf_scheduler *sched, const struct cf_unit *unit)
 {
-	size_t cause = CF_NO_TASK;
+	size_t cause = CF_NO_UNIT;
 	int crashes = 0;
 
-	for (size_t i = 0; sched->broker_epoch > 0 && task->info->is_version && i < sched->items; i++) {
-		const struct cf_task *other = &sched->tasks[i];
+	for (size_t i = 0; sched->broker_epoch > 0 && unit->info->is_version && i < sched->items; i++) {
+		const struct cf_unit *other = &sched->units[i];
 
-		if (!cf_is_sole_cause(other) || other->info->cas != task->info->cas ||
+		if (!cf_is_sole_cause(other) || other->info->cas != unit->info->cas ||
 		    cf_conclude(sched, i).verdict != CF_FAIL)
 			continue;
 		cause = i;
 		crashes++;
 	}
-	return crashes >= CRASHES_OF_A_CASE ? cause : CF_NO_TASK;
+	return crashes >= CRASHES_OF_A_CASE ? cause : CF_NO_UNIT;
 }
 
 /* durability.basic with this kind of restart, if it has ended. It is the basic of all other cases with restarts. */
-static size_t restart_basic(const struct cf_scheduler *sched, const struct cf_task *task, enum cf_bounce bounce)
+static size_t restart_basic(const struct cf_scheduler *sched, const struct cf_unit *unit, enum cf_bounce bounce)
 {
 	for (size_t i = 0; i < sched->items; i++) {
-		const struct cf_task *basic = &sched->tasks[i];
+		const struct cf_unit *basic = &sched->units[i];
 
-		if (basic->info->is_restart_basic && basic->info->cas != task->info->cas &&
-		    basic->info->bounce == bounce && basic->state >= CF_TASK_ENDED && basic->count > 0)
+		if (basic->info->is_restart_basic && basic->info->cas != unit->info->cas &&
+		    basic->info->bounce == bounce && basic->state >= CF_UNIT_ENDED && basic->count > 0)
 			return i;
 	}
-	return CF_NO_TASK;
+	return CF_NO_UNIT;
 }
 
 /* Once the basic has lost its records, a case that writes would wait in vain for its own, and hold up each restart.
  * What else it checks stays untested. */
-static bool loses_records(const struct cf_scheduler *sched, size_t basic, const struct cf_task *task)
+static bool loses_records(const struct cf_scheduler *sched, size_t basic, const struct cf_unit *unit)
 {
-	return basic != CF_NO_TASK && task->info->writes && sched->tasks[basic].last->loses_records;
+	return basic != CF_NO_UNIT && unit->info->writes && sched->units[basic].last->loses_records;
 }
 
 /* Each further stop would take as long, and leave its cases inconclusive too. A broker without failures still gets
  * every case. */
 static bool stops_slowly(const struct cf_scheduler *sched, size_t basic)
 {
-	return basic != CF_NO_TASK && sched->has_failure &&
-	       sched->tasks[basic].last->attempt.obstacle == CF_OBSTACLE_SLOW_STOP;
+	return basic != CF_NO_UNIT && sched->has_failure &&
+	       sched->units[basic].last->attempt.obstacle == CF_OBSTACLE_SLOW_STOP;
 }
 
 /* A crash keeps no more than a clean stop. */
-static struct cf_block restart_block(const struct cf_scheduler *sched, const struct cf_task *task)
+static struct cf_block restart_block(const struct cf_scheduler *sched, const struct cf_unit *unit)
 {
-	enum cf_bounce bounce = task->info->bounce;
-	size_t stop = restart_basic(sched, task, CF_BOUNCE_STOP), own = restart_basic(sched, task, bounce);
+	enum cf_bounce bounce = unit->info->bounce;
+	size_t stop = restart_basic(sched, unit, CF_BOUNCE_STOP), own = restart_basic(sched, unit, bounce);
 
-	if (loses_records(sched, stop, task))
+	if (loses_records(sched, stop, unit))
 		return (struct cf_block){CF_RESTART_LOSES, stop};
-	if (loses_records(sched, own, task))
+	if (loses_records(sched, own, unit))
 		return (struct cf_block){CF_RESTART_LOSES, own};
 	if (bounce == CF_BOUNCE_STOP && stops_slowly(sched, stop))
 		return (struct cf_block){CF_STOP_IS_SLOW, stop};
-	return (struct cf_block){CF_NOT_BLOCKED, CF_NO_TASK};
+	return (struct cf_block){CF_NOT_BLOCKED, CF_NO_UNIT};
 }
 
-static bool is_ordinary_task_of(const struct cf_task *base, const struct cf_task *task)
+static bool is_ordinary_task_of(const struct cf_unit *base, const struct cf_unit *unit)
 {
-	return base->info->client == task->info->client && base->info->workflow == task->info->workflow &&
+	return base->info->client == unit->info->client && base->info->workflow == unit->info->workflow &&
 	       !base->info->is_further_task;
 }
 
 /* Ordinary tasks come before the further ones, unless they must run alone. */
-bool cf_awaits_ordinary_task(const struct cf_scheduler *sched, const struct cf_task *task)
+bool cf_awaits_ordinary_task(const struct cf_scheduler *sched, const struct cf_unit *unit)
 {
-	for (const struct cf_task *base = sched->tasks + sched->first_open; task->info->is_further_task && base < task;
+	for (const struct cf_unit *base = sched->units + sched->first_open; unit->info->is_further_task && base < unit;
 	     base++)
-		if (is_ordinary_task_of(base, task) && base->state < CF_TASK_ENDED)
+		if (is_ordinary_task_of(base, unit) && base->state < CF_UNIT_ENDED)
 			return true;
 	return false;
 }
 
 /* A further task would only wait for the same timeouts. */
-static size_t failed_ordinary_task(const struct cf_scheduler *sched, size_t task)
+static size_t failed_ordinary_task(const struct cf_scheduler *sched, size_t unit)
 {
-	for (size_t i = 0; sched->tasks[task].info->is_further_task && i < task; i++) {
-		const struct cf_task *base = &sched->tasks[i];
+	for (size_t i = 0; sched->units[unit].info->is_further_task && i < unit; i++) {
+		const struct cf_unit *base = &sched->units[i];
 
-		if (is_ordinary_task_of(base, &sched->tasks[task]) && base->state >= CF_TASK_ENDED && base->last &&
+		if (is_ordinary_task_of(base, &sched->units[unit]) && base->state >= CF_UNIT_ENDED && base->last &&
 		    base->last->has_client_failed && cf_conclude(sched, i).verdict == CF_FAIL)
 			return i;
 	}
-	return CF_NO_TASK;
+	return CF_NO_UNIT;
 }
 
-struct cf_block cf_block_of(const struct cf_scheduler *sched, size_t task)
+struct cf_block cf_block_of(const struct cf_scheduler *sched, size_t unit)
 {
-	const struct cf_task *own = &sched->tasks[task];
-	struct cf_block none = {CF_NOT_BLOCKED, CF_NO_TASK}, block = none;
+	const struct cf_unit *own = &sched->units[unit];
+	struct cf_block none = {CF_NOT_BLOCKED, CF_NO_UNIT}, block = none;
 
 	if (!sched->config.is_supervised || !own->info->can_run)
 		return none;
 	block = (struct cf_block){CF_CASE_CRASHES, crashing_version(sched, own)};
-	if (block.cause == CF_NO_TASK)
-		block = (struct cf_block){CF_ORDINARY_TASK_FAILS, failed_ordinary_task(sched, task)};
-	if (block.cause == CF_NO_TASK && own->info->bounce)
+	if (block.cause == CF_NO_UNIT)
+		block = (struct cf_block){CF_ORDINARY_TASK_FAILS, failed_ordinary_task(sched, unit)};
+	if (block.cause == CF_NO_UNIT && own->info->bounce)
 		block = restart_block(sched, own);
-	if (block.cause != CF_NO_TASK && !(own->info->has_passed_before && cf_conclude(sched, block.cause).is_known))
+	if (block.cause != CF_NO_UNIT && !(own->info->has_passed_before && cf_conclude(sched, block.cause).is_known))
 		return block;
 	block = (struct cf_block){CF_OVER_BUDGET, cf_exhausted_cause(sched, own)};
-	return block.cause == CF_NO_TASK ? none : block;
+	return block.cause == CF_NO_UNIT ? none : block;
 }

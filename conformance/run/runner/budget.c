@@ -37,13 +37,13 @@ void cf_budget_tick(struct cf_scheduler *sched, int64_t now)
 	int holders = 0;
 
 	for (size_t k = 0; k < sched->nrunning; k++)
-		holders += !sched->tasks[sched->running[k]].has_released_job;
+		holders += !sched->units[sched->running[k]].has_released_job;
 	for (size_t k = 0; k < sched->nrunning; k++) {
-		struct cf_task *task = &sched->tasks[sched->running[k]];
+		struct cf_unit *unit = &sched->units[sched->running[k]];
 
-		task->cost_ms += job_ms * MAX(sched->jobs - holders, 0) / (double)sched->nrunning;
-		if (!task->has_released_job)
-			task->cost_ms += job_ms * sched->jobs / MAX(holders, sched->jobs);
+		unit->cost_ms += job_ms * MAX(sched->jobs - holders, 0) / (double)sched->nrunning;
+		if (!unit->has_released_job)
+			unit->cost_ms += job_ms * sched->jobs / MAX(holders, sched->jobs);
 	}
 	sched->now = now;
 }
@@ -61,37 +61,37 @@ struct cf_cost *cf_cause_of(struct cf_scheduler *sched, const struct cf_attempt_
 	return &sched->budget.of[cause_index(result)];
 }
 
-void cf_cause_charge(const struct cf_scheduler *sched, struct cf_cost *cause, const struct cf_task *task, double ms)
+void cf_cause_charge(const struct cf_scheduler *sched, struct cf_cost *cause, const struct cf_unit *unit, double ms)
 {
 	ptrdiff_t api = cause - sched->budget.of;
 	bool is_unlike = true;
 
-	for (int k = 0; k < task->info->ntags; k++) {
-		uint8_t *times = &cause->met_by[task->info->tags[k]];
+	for (int k = 0; k < unit->info->ntags; k++) {
+		uint8_t *times = &cause->met_by[unit->info->tags[k]];
 
 		is_unlike &= *times == 0;
 		*times = (uint8_t)MIN(*times + 1, UINT8_MAX);
 	}
-	cause->unlike[task->info->tests_rules] += is_unlike;
-	cause->is_outage |= task->blame != CF_UNBLAMED || task->block_reason == CF_SET_UP_CRASHES;
-	if (api >= CF_UNKNOWN_API || !task->info->apis.has[api])
-		cause->hidden_in |= task->info->family;
+	cause->unlike[unit->info->tests_rules] += is_unlike;
+	cause->is_outage |= unit->blame != CF_UNBLAMED || unit->block_reason == CF_SET_UP_CRASHES;
+	if (api >= CF_UNKNOWN_API || !unit->info->apis.has[api])
+		cause->hidden_in |= unit->info->family;
 	cause->ms += ms;
 	cause->times++;
-	cause->families |= task->info->family;
+	cause->families |= unit->info->family;
 }
 
-void cf_cause_confirm(struct cf_scheduler *sched, struct cf_cost *cause, size_t task)
+void cf_cause_confirm(struct cf_scheduler *sched, struct cf_cost *cause, size_t unit)
 {
 	struct cf_budget *budget = &sched->budget;
 
-	if (cause->confirmed_by != CF_NO_TASK || !sched->config.is_supervised)
+	if (cause->confirmed_by != CF_NO_UNIT || !sched->config.is_supervised)
 		return;
-	struct cf_conclusion conclusion = cf_conclude(sched, task);
+	struct cf_conclusion conclusion = cf_conclude(sched, unit);
 
 	if (conclusion.verdict != CF_FAIL)
 		return;
-	cause->confirmed_by = task;
+	cause->confirmed_by = unit;
 	cause->is_known = conclusion.is_known;
 	if (cause != &budget->outages)
 		budget->confirmed[budget->nconfirmed++] = (int)(cause - budget->of);
@@ -108,11 +108,11 @@ static bool is_stall(const struct cf_attempt_result *result)
 	return cf_has_stalled(result) && !result->has_own_symptom;
 }
 
-void cf_budget_note_attempt(struct cf_scheduler *sched, size_t task)
+void cf_budget_note_attempt(struct cf_scheduler *sched, size_t unit)
 {
-	const struct cf_task *own = &sched->tasks[task];
+	const struct cf_unit *own = &sched->units[unit];
 	struct cf_cost *cause = cf_cause_of(sched, own->last);
-	bool is_confirmation = own->mode.is_patient && cause->confirmed_by == CF_NO_TASK;
+	bool is_confirmation = own->mode.is_patient && cause->confirmed_by == CF_NO_UNIT;
 
 	if (is_stall(own->last) && !is_confirmation && own->mode.purpose != CF_PURPOSE_REPRODUCE)
 		cf_cause_charge(sched, cause, own, own->cost_ms);
@@ -127,23 +127,23 @@ static void note_unaffected(struct cf_budget *budget, const struct cf_case_info 
 		budget->unaffected_rules[api] += api >= CF_UNKNOWN_API || info->apis.has[api];
 }
 
-void cf_budget_note_end(struct cf_scheduler *sched, size_t task)
+void cf_budget_note_end(struct cf_scheduler *sched, size_t unit)
 {
-	const struct cf_task *own = &sched->tasks[task];
+	const struct cf_unit *own = &sched->units[unit];
 
-	if (own->count == 0 || own->role == CF_ROLE_PROBE)
+	if (own->count == 0 || own->role == CF_ROLE_RECHECK)
 		return;
 	if (is_stall(own->last))
-		cf_cause_confirm(sched, cf_cause_of(sched, own->last), task);
+		cf_cause_confirm(sched, cf_cause_of(sched, own->last), unit);
 	else if (own->last->attempt.verdict <= CF_FAIL && !own->blame && !own->block_reason)
 		note_unaffected(&sched->budget, own->info);
 }
 
-bool cf_is_costly(const struct cf_scheduler *sched, const struct cf_task *task)
+bool cf_is_costly(const struct cf_scheduler *sched, const struct cf_unit *unit)
 {
-	const struct cf_cost *cause = &sched->budget.of[cause_index(task->last)];
+	const struct cf_cost *cause = &sched->budget.of[cause_index(unit->last)];
 
-	return sched->config.is_supervised && cause->confirmed_by == CF_NO_TASK && cause->ms >= COSTLY_MS;
+	return sched->config.is_supervised && cause->confirmed_by == CF_NO_UNIT && cause->ms >= COSTLY_MS;
 }
 
 /* Whether the cause strikes cases like this one by their API, whatever they send. */
@@ -172,32 +172,32 @@ static bool is_like_victims(const struct cf_budget *budget, const struct cf_cost
 	return false;
 }
 
-static int exposure_to(const struct cf_scheduler *sched, int index, const struct cf_task *task)
+static int exposure_to(const struct cf_scheduler *sched, int index, const struct cf_unit *unit)
 {
 	const struct cf_cost *cause = &sched->budget.of[index];
 
-	if (!is_general(&sched->budget, index, task->info))
-		return is_like_victims(&sched->budget, cause, task->info) ? BY_FAMILY : UNEXPOSED;
-	if (cause->hidden_in & task->info->family)
+	if (!is_general(&sched->budget, index, unit->info))
+		return is_like_victims(&sched->budget, cause, unit->info) ? BY_FAMILY : UNEXPOSED;
+	if (cause->hidden_in & unit->info->family)
 		return BY_FAMILY;
-	if (index >= CF_UNKNOWN_API || !task->info->apis.has[index])
+	if (index >= CF_UNKNOWN_API || !unit->info->apis.has[index])
 		return UNEXPOSED;
-	return cause->families & task->info->family ? BY_FAMILY : BY_API;
+	return cause->families & unit->info->family ? BY_FAMILY : BY_API;
 }
 
-int cf_exposure(const struct cf_scheduler *sched, const struct cf_task *task)
+int cf_exposure(const struct cf_scheduler *sched, const struct cf_unit *unit)
 {
 	int worst = UNEXPOSED;
 
 	for (int k = 0; k < sched->budget.nconfirmed; k++)
-		worst = MAX(worst, exposure_to(sched, sched->budget.confirmed[k], task));
+		worst = MAX(worst, exposure_to(sched, sched->budget.confirmed[k], unit));
 	return worst;
 }
 
-static bool stops(const struct cf_cost *cause, const struct cf_task *task, int budget_ms)
+static bool stops(const struct cf_cost *cause, const struct cf_unit *unit, int budget_ms)
 {
-	return cause->confirmed_by != CF_NO_TASK && cause->ms >= budget_ms && cause->times >= FEWEST_TIMES &&
-	       !(cause->is_known && task->info->has_passed_before);
+	return cause->confirmed_by != CF_NO_UNIT && cause->ms >= budget_ms && cause->times >= FEWEST_TIMES &&
+	       !(cause->is_known && unit->info->has_passed_before);
 }
 
 int cf_outage_budget_ms(const struct cf_scheduler *sched, bool for_rules)
@@ -208,22 +208,22 @@ int cf_outage_budget_ms(const struct cf_scheduler *sched, bool for_rules)
 }
 
 /* An essential case always runs, unless it deletes topics and has already been through an outage. */
-size_t cf_exhausted_cause(const struct cf_scheduler *sched, const struct cf_task *task)
+size_t cf_exhausted_cause(const struct cf_scheduler *sched, const struct cf_unit *unit)
 {
 	const struct cf_budget *budget = &sched->budget;
 
-	if (task->info->is_essential && !(task->discarded > 0 && task->info->apis.has[KW_API_DeleteTopics]))
-		return CF_NO_TASK;
+	if (unit->info->is_essential && !(unit->discarded > 0 && unit->info->apis.has[KW_API_DeleteTopics]))
+		return CF_NO_UNIT;
 	for (int k = 0; k < budget->nconfirmed; k++) {
 		const struct cf_cost *cause = &budget->of[budget->confirmed[k]];
-		int exposure = exposure_to(sched, budget->confirmed[k], task);
+		int exposure = exposure_to(sched, budget->confirmed[k], unit);
 
-		if (exposure && stops(cause, task, exposure == BY_FAMILY ? FAMILY_BUDGET_MS : CF_BUDGET_MS))
+		if (exposure && stops(cause, unit, exposure == BY_FAMILY ? FAMILY_BUDGET_MS : CF_BUDGET_MS))
 			return cause->confirmed_by;
 	}
 	/* An outage may strike any case. A hang that lasts is charged to its API. */
-	if (stops(&budget->outages, task, cf_outage_budget_ms(sched, task->info->tests_rules)) &&
-	    (sched->tasks[budget->outages.confirmed_by].role == CF_ROLE_CRASH || sched->health.restarts_for_rules))
+	if (stops(&budget->outages, unit, cf_outage_budget_ms(sched, unit->info->tests_rules)) &&
+	    (sched->units[budget->outages.confirmed_by].role == CF_ROLE_CRASH || sched->health.restarts_for_rules))
 		return budget->outages.confirmed_by;
-	return CF_NO_TASK;
+	return CF_NO_UNIT;
 }

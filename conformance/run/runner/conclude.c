@@ -9,46 +9,46 @@
 
 #include "conformance/run/runner/baseline.h"
 
-/* A task, and what its attempts alone would decide. */
+/* A unit, and what its attempts alone would decide. */
 struct cf_verdict_input {
 	const struct cf_scheduler *sched;
-	const struct cf_task *task;
+	const struct cf_unit *unit;
 	struct cf_decision decision;
 	const struct cf_attempt_result *result; /* that decides; NULL if none counts */
 };
 
 static bool is_reproduced(const struct cf_verdict_input *h)
 {
-	return h->task->blame == CF_REPRODUCED;
+	return h->unit->blame == CF_REPRODUCED;
 }
 
 static bool is_blamed(const struct cf_verdict_input *h)
 {
-	return h->task->blame != CF_UNBLAMED;
+	return h->unit->blame != CF_UNBLAMED;
 }
 
 static bool shows_wrong_data(const struct cf_verdict_input *h)
 {
-	return h->task->wrong_data != NULL;
+	return h->unit->wrong_data != NULL;
 }
 
 static bool is_over_budget(const struct cf_verdict_input *h)
 {
-	return h->task->block_reason == CF_OVER_BUDGET;
+	return h->unit->block_reason == CF_OVER_BUDGET;
 }
 
 /* A fault that the baseline knows blocks no case that has passed there. */
 static bool is_like_basic(const struct cf_verdict_input *h)
 {
-	if (!h->result || h->result->like_basic == CF_NO_TASK || h->task->info->keeps_failure ||
+	if (!h->result || h->result->like_basic == CF_NO_UNIT || h->unit->info->keeps_failure ||
 	    h->result->weighed != CF_FAIL || h->result->is_completed || h->decision.doubt)
 		return false;
-	return !h->task->info->has_passed_before || !cf_conclude(h->sched, h->result->like_basic).is_known;
+	return !h->unit->info->has_passed_before || !cf_conclude(h->sched, h->result->like_basic).is_known;
 }
 
 static bool is_blocked(const struct cf_verdict_input *h)
 {
-	return h->task->block_reason != CF_NOT_BLOCKED || (h->result && h->result->is_blocked) || is_like_basic(h);
+	return h->unit->block_reason != CF_NOT_BLOCKED || (h->result && h->result->is_blocked) || is_like_basic(h);
 }
 
 static bool has_no_attempt_left(const struct cf_verdict_input *h)
@@ -58,13 +58,13 @@ static bool has_no_attempt_left(const struct cf_verdict_input *h)
 
 static bool is_rule_rejection(const struct cf_verdict_input *h)
 {
-	return h->task->role == CF_ROLE_CASE && h->result->is_rule_rejection && h->result->weighed == CF_FAIL;
+	return h->unit->role == CF_ROLE_CASE && h->result->is_rule_rejection && h->result->weighed == CF_FAIL;
 }
 
-/* A probe is not confirmed alone: whoever has asked for it decides on its patience. */
+/* A recheck is not confirmed alone: whoever has asked for it decides on its patience. */
 static bool awaits_repeat(const struct cf_verdict_input *h)
 {
-	return h->decision.action != CF_DONE && h->task->role == CF_ROLE_CASE && h->task->depends_on == CF_NO_TASK;
+	return h->decision.action != CF_DONE && h->unit->role == CF_ROLE_CASE && h->unit->depends_on == CF_NO_UNIT;
 }
 
 static bool has_broken_set_up(const struct cf_verdict_input *h)
@@ -90,7 +90,7 @@ static bool is_in_doubt(const struct cf_verdict_input *h)
 
 static bool is_confirmed_by_other(const struct cf_verdict_input *h)
 {
-	return h->task->depends_on != CF_NO_TASK;
+	return h->unit->depends_on != CF_NO_UNIT;
 }
 
 static bool has_obstacle(const struct cf_verdict_input *h)
@@ -100,12 +100,12 @@ static bool has_obstacle(const struct cf_verdict_input *h)
 
 static bool is_flaky(const struct cf_verdict_input *h)
 {
-	return cf_task_is_flaky(h->sched, h->task);
+	return cf_unit_is_flaky(h->sched, h->unit);
 }
 
 static bool was_repeated(const struct cf_verdict_input *h)
 {
-	return h->task->count > 1 || h->task->discarded > 0;
+	return h->unit->count > 1 || h->unit->discarded > 0;
 }
 
 static bool always(const struct cf_verdict_input *h)
@@ -164,20 +164,20 @@ static enum cf_verdict_rule weighing_rule(enum cf_verdict weighed)
 /* Gives the conclusion the evidence and the kind that go with its rule. */
 static void describe(struct cf_conclusion *c, const struct cf_verdict_input *h)
 {
-	const struct cf_task *task = h->task;
+	const struct cf_unit *unit = h->unit;
 
 	if (is_blamed(h)) {
-		bool did_not_start = task->crash->restart_fault == CF_BROKER_DID_NOT_START;
+		bool did_not_start = unit->crash->restart_fault == CF_BROKER_DID_NOT_START;
 
-		c->evidence = task->wrong_data && !did_not_start ? task->wrong_data : task->crash;
+		c->evidence = unit->wrong_data && !did_not_start ? unit->wrong_data : unit->crash;
 		c->kind = did_not_start ? CF_KIND_NO_RESTART : CF_KIND_CRASHED;
 	} else if (c->rule == CF_BY_WRONG_DATA) {
-		c->evidence = task->wrong_data;
-		c->kind = task->wrong_data->attempt.kind;
-	} else if (c->rule == CF_BY_BLOCKED && is_like_basic(h) && !task->block_reason) {
+		c->evidence = unit->wrong_data;
+		c->kind = unit->wrong_data->attempt.kind;
+	} else if (c->rule == CF_BY_BLOCKED && is_like_basic(h) && !unit->block_reason) {
 		c->depends_on = h->result->like_basic;
 	} else if (c->rule == CF_BY_LOST_BROKER) {
-		c->evidence = task->last;
+		c->evidence = unit->last;
 	} else if (c->rule == CF_BY_SET_UP) {
 		c->kind = cf_set_up_kind(h->result);
 	} else if (c->rule == CF_BY_OTHER_DIFFERENCE) {
@@ -188,11 +188,11 @@ static void describe(struct cf_conclusion *c, const struct cf_verdict_input *h)
 }
 
 /* Beside wrong data, an obstacle gets no repeat, and so stays unconfirmed. */
-static enum cf_row_variant variant_of(const struct cf_conclusion *c, const struct cf_task *task)
+static enum cf_row_variant variant_of(const struct cf_conclusion *c, const struct cf_unit *unit)
 {
 	const struct cf_attempt *attempt = &c->evidence->attempt;
 
-	if (cf_is_crash_finding(task))
+	if (cf_is_crash_finding(unit))
 		return CF_AS_OUTAGE;
 	if (c->kind == CF_KIND_CRASHED)
 		return CF_AS_CRASH;
@@ -201,14 +201,14 @@ static enum cf_row_variant variant_of(const struct cf_conclusion *c, const struc
 	return (attempt->obstacle ? !c->doubt : !cf_kind_is_wrong_data(attempt->kind)) ? CF_WHOLE : CF_CONFIRMED_PART;
 }
 
-static struct cf_conclusion find(const struct cf_scheduler *sched, const struct cf_task *task)
+static struct cf_conclusion find(const struct cf_scheduler *sched, const struct cf_unit *unit)
 {
-	struct cf_verdict_input h = {.sched = sched, .task = task};
+	struct cf_verdict_input h = {.sched = sched, .unit = unit};
 	enum cf_verdict_rule rule = 0;
 
-	if (task->count > 0) {
-		h.decision = cf_task_decision(sched, task);
-		h.result = task->results[h.decision.attempt];
+	if (unit->count > 0) {
+		h.decision = cf_unit_decision(sched, unit);
+		h.result = unit->results[h.decision.attempt];
 	}
 	while (!cf_verdict_rules[rule].applies(&h))
 		rule++;
@@ -218,18 +218,18 @@ static struct cf_conclusion find(const struct cf_scheduler *sched, const struct 
 				  .found_by = rule,
 				  .kind = h.decision.kind,
 				  .evidence = h.result,
-				  .depends_on = task->depends_on,
+				  .depends_on = unit->depends_on,
 				  .doubt = h.decision.doubt};
 
 	describe(&c, &h);
 	c.found = c.verdict;
-	c.variant = c.evidence ? variant_of(&c, task) : CF_WHOLE;
+	c.variant = c.evidence ? variant_of(&c, unit) : CF_WHOLE;
 	return c;
 }
 
-const char *cf_task_id(const struct cf_scheduler *sched, size_t task, char id[CF_CAUSE_SIZE])
+const char *cf_unit_id(const struct cf_scheduler *sched, size_t unit, char id[CF_CAUSE_SIZE])
 {
-	const struct cf_task *own = &sched->tasks[task];
+	const struct cf_unit *own = &sched->units[unit];
 	struct cf_failed_request request = own->last ? cf_request_at_fault(own->last) : (struct cf_failed_request){0};
 	const char *item = own->info->id, *api = kw_api_name(request.api);
 
@@ -248,7 +248,7 @@ const char *cf_task_id(const struct cf_scheduler *sched, size_t task, char id[CF
 }
 
 /* Returns the verdict after levels and the profile, and asks the baseline about a failure. */
-static enum cf_verdict weigh(const struct cf_scheduler *sched, size_t task, struct cf_conclusion *c)
+static enum cf_verdict weigh(const struct cf_scheduler *sched, size_t unit, struct cf_conclusion *c)
 {
 	const struct cf_row *found = c->evidence ? c->evidence->rows[c->variant] : NULL;
 	char id[CF_CAUSE_SIZE];
@@ -257,7 +257,7 @@ static enum cf_verdict weigh(const struct cf_scheduler *sched, size_t task, stru
 		return c->verdict;
 	struct cf_row row = *found;
 
-	row.id = cf_task_id(sched, task, id);
+	row.id = cf_unit_id(sched, unit, id);
 	row.verdict = c->verdict;
 	struct cf_weight weight = cf_weigh(&row, sched->config.profile, sched->config.is_strict);
 
@@ -268,11 +268,11 @@ static enum cf_verdict weigh(const struct cf_scheduler *sched, size_t task, stru
 	return weight.verdict;
 }
 
-struct cf_conclusion cf_conclude(const struct cf_scheduler *sched, size_t task)
+struct cf_conclusion cf_conclude(const struct cf_scheduler *sched, size_t unit)
 {
-	const struct cf_task *own = &sched->tasks[task];
+	const struct cf_unit *own = &sched->units[unit];
 	struct cf_conclusion c = find(sched, own);
-	enum cf_verdict weighed = weigh(sched, task, &c);
+	enum cf_verdict weighed = weigh(sched, unit, &c);
 
 	if (weighed == CF_FAIL && own->info->may_fail && own->role == CF_ROLE_CASE && c.rule != CF_BY_SET_UP) {
 		c.verdict = CF_XFAIL;

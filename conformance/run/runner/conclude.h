@@ -1,4 +1,4 @@
-/* Decides the verdict of a task, by a table of rules. No other file does. */
+/* Decides the verdict of a unit, by a table of rules. No other file does. */
 #ifndef KASSAY_CONFORMANCE_CONCLUDE_H
 #define KASSAY_CONFORMANCE_CONCLUDE_H
 
@@ -39,17 +39,17 @@ struct cf_conclusion {
 	const struct cf_attempt_result *evidence; /* the attempt that the row shows, or NULL */
 	enum cf_row_variant variant;
 	const struct cf_expected_failure *expected; /* see struct cf_weight */
-	size_t depends_on;			    /* the task that blocks or confirms this one, or CF_NO_TASK */
+	size_t depends_on;			    /* the unit that blocks or confirms this one, or CF_NO_UNIT */
 	const char *doubt;			    /* why cf_next() leaves the result open, or NULL */
 	bool is_known;				    /* it is a failure that the baseline knows */
 };
 
-/* Returns the conclusion about a task, which must have a result or be blocked. Before the task has ended, this is
+/* Returns the conclusion about a unit, which must have a result or be blocked. Before the unit has ended, this is
  * the conclusion if the run stops now. */
-struct cf_conclusion cf_conclude(const struct cf_scheduler *sched, size_t task);
+struct cf_conclusion cf_conclude(const struct cf_scheduler *sched, size_t unit);
 
-/* Writes the id of a task's row, and returns `id`. */
-const char *cf_task_id(const struct cf_scheduler *sched, size_t task, char id[CF_CAUSE_SIZE]);
+/* Writes the id of a unit's row, and returns `id`. */
+const char *cf_unit_id(const struct cf_scheduler *sched, size_t unit, char id[CF_CAUSE_SIZE]);
 
 /* Whether the conclusion about a basic check shows a fault that stops clients, and not a limit of the cluster. */
 bool cf_is_broken(const struct cf_conclusion *conclusion);

@@ -1,4 +1,4 @@
-/* When the broker is lost, every attempt that notices it is discarded, and its task is a suspect. Once all have
+/* When the broker is lost, every attempt that notices it is discarded, and its unit is a suspect. Once all have
  * ended, the broker is revived, and the suspects run again, the likeliest first. Each begins when the one before has
  * ended or had a head start, so a slow one delays no other. They keep their topics, so that no clean-up is mistaken
  * for a case.
@@ -16,20 +16,20 @@
 #include <sys/param.h>
 
 #include "conformance/run/runner/budget.h"
-#include "conformance/run/runner/task_state.h"
+#include "conformance/run/runner/unit_state.h"
 
 enum { FIRST_GAP_MS = 500, GAP_FACTOR = 8, MAX_ROUNDS = 4, JOBS_DIVISOR = 4 };
 
-void cf_recovery_note_suspect(struct cf_scheduler *sched, size_t task)
+void cf_recovery_note_suspect(struct cf_scheduler *sched, size_t unit)
 {
-	const struct cf_attempt_result *result = sched->tasks[task].last;
+	const struct cf_attempt_result *result = sched->units[unit].last;
 	struct cf_crash_recovery *recovery = &sched->recovery;
 
 	if (recovery->phase == CF_BROKER_UP)
-		*recovery = (struct cf_crash_recovery){.began_at = MAX(sched->tasks[task].begun_at, result->sent_at)};
+		*recovery = (struct cf_crash_recovery){.began_at = MAX(sched->units[unit].begun_at, result->sent_at)};
 	recovery->phase = result->is_down || recovery->phase == CF_BROKER_LOST ? CF_BROKER_LOST : CF_BROKER_SILENT;
 	recovery->is_failure |= result->is_lost || result->is_refused;
-	sched->tasks[task].state = CF_TASK_SUSPECT;
+	sched->units[unit].state = CF_UNIT_SUSPECT;
 }
 
 /* With the cases' connections closed, a broker that was only at its connection limit responds again. */
@@ -41,8 +41,8 @@ void cf_recovery_note_ping(struct cf_scheduler *sched, bool is_alive)
 	}
 	sched->recovery.phase = sched->recovery.guess ? CF_SEEKING_CULPRIT : CF_BROKER_UP;
 	for (size_t i = sched->first_open; i < sched->count; i++)
-		if (sched->tasks[i].state == CF_TASK_SUSPECT)
-			cf_task_count_attempt(sched, i);
+		if (sched->units[i].state == CF_UNIT_SUSPECT)
+			cf_unit_count_attempt(sched, i);
 }
 
 int64_t cf_recovery_gap_ms(const struct cf_scheduler *sched)
@@ -67,13 +67,13 @@ static bool has_crashed_before(const struct cf_scheduler *sched, const struct cf
 {
 	int api = result->stuck.api;
 	size_t confirmed_by =
-		result->stuck.outcome && api < KC_API_KEYS ? sched->budget.of[api].confirmed_by : CF_NO_TASK;
+		result->stuck.outcome && api < KC_API_KEYS ? sched->budget.of[api].confirmed_by : CF_NO_UNIT;
 
-	return confirmed_by != CF_NO_TASK && sched->tasks[confirmed_by].blame == CF_REPRODUCED;
+	return confirmed_by != CF_NO_UNIT && sched->units[confirmed_by].blame == CF_REPRODUCED;
 }
 
-/* Of tasks that began one after the other, the broker had survived the earlier ones when the last began. */
-static bool is_likelier_suspect(const struct cf_scheduler *sched, const struct cf_task *a, const struct cf_task *b)
+/* Of units that began one after the other, the broker had survived the earlier ones when the last began. */
+static bool is_likelier_suspect(const struct cf_scheduler *sched, const struct cf_unit *a, const struct cf_unit *b)
 {
 	if (a->last->restart_fault != b->last->restart_fault)
 		return a->last->restart_fault != CF_RESTART_WORKED;
@@ -89,49 +89,49 @@ static bool is_likelier_suspect(const struct cf_scheduler *sched, const struct c
 
 static size_t likeliest_suspect(const struct cf_scheduler *sched)
 {
-	size_t best = CF_NO_TASK;
+	size_t best = CF_NO_UNIT;
 
 	for (size_t i = sched->first_open; i < sched->items; i++)
-		if (sched->tasks[i].state == CF_TASK_SUSPECT &&
-		    (best == CF_NO_TASK || is_likelier_suspect(sched, &sched->tasks[i], &sched->tasks[best])))
+		if (sched->units[i].state == CF_UNIT_SUSPECT &&
+		    (best == CF_NO_UNIT || is_likelier_suspect(sched, &sched->units[i], &sched->units[best])))
 			best = i;
 	return best;
 }
 
 /* Other cases may not have noticed a broker that came back at once. Staggered ones have ended their requests. */
-static bool is_only_suspect(const struct cf_task *task)
+static bool is_only_suspect(const struct cf_unit *unit)
 {
-	if (task->last->follows_failed_deletion)
+	if (unit->last->follows_failed_deletion)
 		return false;
-	return !task->ran_concurrently || (task->info->is_staggered && task->last->has_lost_connection);
+	return !unit->ran_concurrently || (unit->info->is_staggered && unit->last->has_lost_connection);
 }
 
 static void queue_suspects(struct cf_scheduler *sched, enum cf_purpose purpose)
 {
 	int rank = -(int)sched->items * sched->recovery.rounds;
 
-	for (size_t i; (i = likeliest_suspect(sched)) != CF_NO_TASK; rank++) {
-		cf_task_requeue(sched, i, purpose);
-		sched->tasks[i].rank = rank;
+	for (size_t i; (i = likeliest_suspect(sched)) != CF_NO_UNIT; rank++) {
+		cf_unit_requeue(sched, i, purpose);
+		sched->units[i].rank = rank;
 	}
 	for (size_t i = sched->first_open; purpose != CF_PURPOSE_REPRODUCE && i < sched->items; i++)
-		if (sched->tasks[i].state == CF_TASK_QUEUED && sched->tasks[i].mode.purpose == CF_PURPOSE_REPRODUCE)
-			cf_task_queue(&sched->tasks[i], purpose);
+		if (sched->units[i].state == CF_UNIT_QUEUED && sched->units[i].mode.purpose == CF_PURPOSE_REPRODUCE)
+			cf_unit_queue(&sched->units[i], purpose);
 }
 
-/* Whoever has asked for a probe decides what its crash means. Returns the result of one that was lost, or NULL. */
-static const struct cf_attempt_result *end_lost_probes(struct cf_scheduler *sched)
+/* Whoever has asked for a recheck decides what its crash means. Returns the result of one that was lost, or NULL. */
+static const struct cf_attempt_result *end_lost_rechecks(struct cf_scheduler *sched)
 {
 	const struct cf_attempt_result *result = NULL;
 
 	for (size_t i = sched->items; i < sched->count; i++) {
-		struct cf_task *probe = &sched->tasks[i];
+		struct cf_unit *recheck = &sched->units[i];
 
-		if (probe->state != CF_TASK_SUSPECT)
+		if (recheck->state != CF_UNIT_SUSPECT)
 			continue;
-		result = probe->crash = probe->last;
-		probe->blame = CF_ONLY_SUSPECT;
-		cf_task_end(sched, i);
+		result = recheck->crash = recheck->last;
+		recheck->blame = CF_ONLY_SUSPECT;
+		cf_unit_end(sched, i);
 	}
 	return result;
 }
@@ -143,29 +143,29 @@ void cf_begin_broker_epoch(struct cf_scheduler *sched)
 	sched->broker_epoch++;
 	sched->attempts_in_epoch = 0;
 	if (!sched->health.survives_restart)
-		sched->health.lasting_hang = CF_NO_TASK;
+		sched->health.lasting_hang = CF_NO_UNIT;
 }
 
-void cf_blame_outage(struct cf_scheduler *sched, size_t task, enum cf_blame blame, int64_t ms)
+void cf_blame_outage(struct cf_scheduler *sched, size_t unit, enum cf_blame blame, int64_t ms)
 {
-	struct cf_task *own = &sched->tasks[task];
+	struct cf_unit *own = &sched->units[unit];
 	struct cf_cost *cause =
 		own->info->is_staggered ? &sched->budget.of[CF_UNKNOWN_API] : cf_cause_of(sched, own->last);
 
 	own->blame = blame;
 	own->crash = own->last;
 	own->is_unchecked = false;
-	cf_task_end(sched, task);
+	cf_unit_end(sched, unit);
 	/* Each culprit ends, so the run does too, however many attempts they cost the other cases. */
 	for (size_t i = sched->first_open; i < sched->items; i++)
-		sched->tasks[i].discarded = MIN(sched->tasks[i].discarded, 1);
+		sched->units[i].discarded = MIN(sched->units[i].discarded, 1);
 	/* A case on rules hides well among its like, so it has probably caused the unexplained outages too. */
 	if (own->info->tests_rules)
 		sched->budget.outages.ms = sched->budget.of[KW_API_DeleteTopics].ms = 0;
 	cf_cause_charge(sched, cause, own, (double)ms);
-	cf_cause_confirm(sched, cause, task);
+	cf_cause_confirm(sched, cause, unit);
 	if (!sched->is_stopped)
-		cf_withhold_request(sched, task, own->crash);
+		cf_withhold_request(sched, unit, own->crash);
 }
 
 /* Brokers have hung or crashed some time after a deletion, and under parallel load. Only one that the run has started
@@ -196,18 +196,18 @@ void cf_note_unexplained(struct cf_scheduler *sched, size_t finding, int64_t ms)
 /* Another broker may have been restarted on purpose, so its loss is no failure if it comes back. */
 static size_t report_crash(struct cf_scheduler *sched, const struct cf_attempt_result *result)
 {
-	enum cf_task_role role = sched->recovery.is_failure ? CF_ROLE_CRASH : CF_ROLE_PEER_CRASH;
+	enum cf_unit_role role = sched->recovery.is_failure ? CF_ROLE_CRASH : CF_ROLE_PEER_CRASH;
 
 	for (size_t i = sched->items; i < sched->count; i++)
-		if (sched->tasks[i].role == role)
+		if (sched->units[i].role == role)
 			return i;
-	size_t finding = cf_task_add(sched, 0, role);
+	size_t finding = cf_unit_add(sched, 0, role);
 
-	if (finding == CF_NO_TASK)
+	if (finding == CF_NO_UNIT)
 		return finding;
-	sched->tasks[finding].last = sched->tasks[finding].crash = result;
-	sched->tasks[finding].blame = role == CF_ROLE_CRASH ? CF_GUESSED : CF_UNBLAMED;
-	cf_task_end(sched, finding);
+	sched->units[finding].last = sched->units[finding].crash = result;
+	sched->units[finding].blame = role == CF_ROLE_CRASH ? CF_GUESSED : CF_UNBLAMED;
+	cf_unit_end(sched, finding);
 	return finding;
 }
 
@@ -222,30 +222,30 @@ static void give_up_search(struct cf_scheduler *sched)
 {
 	size_t finding = report_crash(sched, sched->recovery.guess);
 
-	if (finding != CF_NO_TASK && sched->recovery.is_failure && !sched->is_stopped)
+	if (finding != CF_NO_UNIT && sched->recovery.is_failure && !sched->is_stopped)
 		cf_note_unexplained(sched, finding, sched->now - sched->recovery.began_at);
 	close_search(sched);
 }
 
 /* The case has not got as far as its own requests. */
-static void blame_set_up(struct cf_scheduler *sched, size_t task)
+static void blame_set_up(struct cf_scheduler *sched, size_t unit)
 {
-	const struct cf_attempt_result *result = sched->tasks[task].last;
+	const struct cf_attempt_result *result = sched->units[unit].last;
 	struct cf_cost *cause = cf_cause_of(sched, result);
 	size_t finding = report_crash(sched, result);
 
-	if (finding == CF_NO_TASK)
+	if (finding == CF_NO_UNIT)
 		return;
-	cf_task_block(sched, task, (struct cf_block){CF_SET_UP_CRASHES, finding});
-	cf_cause_charge(sched, cause, &sched->tasks[task], (double)(sched->now - sched->recovery.began_at));
+	cf_unit_block(sched, unit, (struct cf_block){CF_SET_UP_CRASHES, finding});
+	cf_cause_charge(sched, cause, &sched->units[unit], (double)(sched->now - sched->recovery.began_at));
 	cf_cause_confirm(sched, cause, finding);
 	cf_withhold_request(sched, finding, result);
 }
 
 /* Ends the likeliest suspect if no further try is needed, or possible. Returns whether it has. */
-static bool settle_on(struct cf_scheduler *sched, size_t task, bool is_back, bool was_first)
+static bool settle_on(struct cf_scheduler *sched, size_t unit, bool is_back, bool was_first)
 {
-	const struct cf_task *own = &sched->tasks[task];
+	const struct cf_unit *own = &sched->units[unit];
 	const struct cf_crash_recovery *recovery = &sched->recovery;
 	bool may_repeat = own->info->can_repeat && !own->last->is_unrestored &&
 			  (sched->config.has_launcher || !recovery->is_failure);
@@ -256,13 +256,13 @@ static bool settle_on(struct cf_scheduler *sched, size_t task, bool is_back, boo
 	bool is_reproduced = was_first && own->mode.purpose == CF_PURPOSE_REPRODUCE && !own->last->restart_fault;
 
 	if (own->last->restart_fault == CF_RESTART_COMMAND_FAILED)
-		cf_task_count_attempt(sched, task);
+		cf_unit_count_attempt(sched, unit);
 	else if (is_reproduced && cf_is_in_set_up(own->last) && own->info->stage != CF_BASICS)
-		blame_set_up(sched, task);
+		blame_set_up(sched, unit);
 	else if (is_reproduced)
-		cf_blame_outage(sched, task, CF_REPRODUCED, ms);
+		cf_blame_outage(sched, unit, CF_REPRODUCED, ms);
 	else if (own->last->restart_fault || (is_only_suspect(own) && (!is_back || !may_repeat)))
-		cf_blame_outage(sched, task, CF_ONLY_SUSPECT, ms);
+		cf_blame_outage(sched, unit, CF_ONLY_SUSPECT, ms);
 	else
 		return false;
 	return true;
@@ -271,10 +271,10 @@ static bool settle_on(struct cf_scheduler *sched, size_t task, bool is_back, boo
 void cf_recovery_note_revival(struct cf_scheduler *sched, bool is_back)
 {
 	struct cf_crash_recovery *recovery = &sched->recovery;
-	const struct cf_attempt_result *of_probe = end_lost_probes(sched);
-	size_t task = likeliest_suspect(sched);
+	const struct cf_attempt_result *of_recheck = end_lost_rechecks(sched);
+	size_t unit = likeliest_suspect(sched);
 	bool was_first = sched->attempts_in_epoch == 1;
-	bool is_probes_crash = sched->fallback.phase != CF_NO_FALLBACK || sched->health.phase == CF_CHECKING_SUSPECT;
+	bool is_rechecks_crash = sched->fallback.phase != CF_NO_FALLBACK || sched->health.phase == CF_CHECKING_SUSPECT;
 	/* A run that is interrupted does not wait for another broker, so it cannot know that this one stays down. */
 	bool is_undecided = !is_back && sched->is_stopped && !recovery->is_failure;
 	bool stays_down = !is_back && !is_undecided;
@@ -282,14 +282,14 @@ void cf_recovery_note_revival(struct cf_scheduler *sched, bool is_back)
 	cf_begin_broker_epoch(sched);
 	sched->is_stopped |= !is_back;
 	recovery->is_failure |= stays_down;
-	bool is_settled = task == CF_NO_TASK ? is_probes_crash : settle_on(sched, task, !stays_down, was_first);
+	bool is_settled = unit == CF_NO_UNIT ? is_rechecks_crash : settle_on(sched, unit, !stays_down, was_first);
 
 	if (is_settled || is_undecided) {
 		close_search(sched);
 		return;
 	}
 	if (!recovery->guess)
-		recovery->guess = task == CF_NO_TASK ? of_probe : sched->tasks[task].last;
+		recovery->guess = unit == CF_NO_UNIT ? of_recheck : sched->units[unit].last;
 	if (++recovery->rounds > MAX_ROUNDS ||
 	    (recovery->rounds > 2 && sched->now - recovery->began_at >= CF_BUDGET_MS)) {
 		give_up_search(sched);

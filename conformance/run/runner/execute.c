@@ -29,7 +29,7 @@ enum { SIGNAL_POLL_MS = 100 };
 
 struct job {
 	struct execution *execution;
-	size_t task;
+	size_t unit;
 	struct cf_attempt_spec spec;
 	struct cf_attempt_log log;
 	struct cf_gate gate;
@@ -39,7 +39,7 @@ struct job {
 };
 
 struct progress {
-	size_t attempts; /* including those of its probes */
+	size_t attempts; /* including those of its rechecks */
 	json_t *row;	 /* once it is reported */
 };
 
@@ -84,22 +84,22 @@ static void *work(void *arg)
 
 static bool start_job(struct execution *execution, const struct cf_sched_action *action)
 {
-	const struct cf_task *task = &execution->sched.tasks[action->task];
+	const struct cf_unit *unit = &execution->sched.units[action->unit];
 	struct cf_runner *runner = execution->runner;
 	struct job *job = calloc(1, sizeof *job);
 
 	/* The opening case runs alone, so no other thread reads this while it changes. */
-	if (!task->info->is_opening && runner->supervised && runner->target->limits->learns_versions)
+	if (!unit->info->is_opening && runner->supervised && runner->target->limits->learns_versions)
 		runner->target->limits->learns_versions = false;
 	if (job) {
-		*job = (struct job){.execution = execution, .task = action->task, .next = execution->live};
+		*job = (struct job){.execution = execution, .unit = action->unit, .next = execution->live};
 		job->spec = (struct cf_attempt_spec){.runner = runner,
-						     .item = task->item,
-						     .number = execution->items[task->item].attempts++,
+						     .item = unit->item,
+						     .number = execution->items[unit->item].attempts++,
 						     .mode = action->mode,
 						     .pause_ms = action->pause_ms,
-						     .is_repeat = task->count > 0};
-		job->log.earlier = cf_log_of(task->last);
+						     .is_repeat = unit->count > 0};
+		job->log.earlier = cf_log_of(unit->last);
 		job->gate.is_open = !action->mode.is_ahead;
 		job->gate.skips_aging = action->mode.skips_aging;
 		job->gate.on_arrival = post_arrival;
@@ -116,11 +116,11 @@ static bool start_job(struct execution *execution, const struct cf_sched_action 
 	return false;
 }
 
-static struct cf_gate *gate_of(const struct execution *execution, size_t task)
+static struct cf_gate *gate_of(const struct execution *execution, size_t unit)
 {
 	struct job *job = execution->live;
 
-	while (job->task != task)
+	while (job->unit != unit)
 		job = job->next;
 	return &job->gate;
 }
@@ -198,11 +198,11 @@ static size_t find_like_basic(const struct execution *execution, json_t *row)
 {
 	const struct cf_scheduler *sched = &execution->sched;
 
-	for (size_t i = 0; i < sched->items && sched->tasks[i].info->stage == CF_BASICS; i++)
-		if (json_object_get(execution->items[i].row, CF_BROKEN_API) && !sched->tasks[i].works &&
+	for (size_t i = 0; i < sched->items && sched->units[i].info->stage == CF_BASICS; i++)
+		if (json_object_get(execution->items[i].row, CF_BROKEN_API) && !sched->units[i].works &&
 		    has_only_symptoms_of(row, execution->items[i].row))
 			return i;
-	return CF_NO_TASK;
+	return CF_NO_UNIT;
 }
 
 static bool take_job_event(struct execution *execution, int64_t until)
@@ -213,7 +213,7 @@ static bool take_job_event(struct execution *execution, int64_t until)
 	if (!job)
 		return false;
 	if (is_arrival) {
-		note(execution, (struct cf_sched_event){.type = CF_GATE_REACHED, .action.task = job->task});
+		note(execution, (struct cf_sched_event){.type = CF_GATE_REACHED, .action.unit = job->unit});
 		return true;
 	}
 	pthread_join(job->thread, NULL);
@@ -223,9 +223,9 @@ static bool take_job_event(struct execution *execution, int64_t until)
 	if (job->log.result.weighed == CF_FAIL)
 		job->log.result.like_basic = find_like_basic(execution, job->log.row);
 	note(execution,
-	     (struct cf_sched_event){.type = CF_ATTEMPT_ENDED, .action.task = job->task, .result = &job->log.result});
-	if (job->task < execution->sched.items && execution->sched.tasks[job->task].state >= CF_TASK_ENDED)
-		execution->runner->items.v[job->task].has_ended = true;
+	     (struct cf_sched_event){.type = CF_ATTEMPT_ENDED, .action.unit = job->unit, .result = &job->log.result});
+	if (job->unit < execution->sched.items && execution->sched.units[job->unit].state >= CF_UNIT_ENDED)
+		execution->runner->items.v[job->unit].has_ended = true;
 	return true;
 }
 
@@ -253,7 +253,7 @@ static void report_stage(struct execution *execution)
 	const struct cf_runner *runner = execution->runner;
 	const struct cf_scheduler *sched = &execution->sched;
 	enum cf_run_stage open =
-		sched->first_open < sched->items ? sched->tasks[sched->first_open].info->stage : CF_STAGES;
+		sched->first_open < sched->items ? sched->units[sched->first_open].info->stage : CF_STAGES;
 
 	if (open > execution->stage && open < CF_STAGES && runner->on_stage && !sched->is_stopped) {
 		json_t *rows = reported_rows(execution);
@@ -278,16 +278,16 @@ static void report_rules(struct execution *execution)
 	json_decref(rows);
 }
 
-static void report(struct execution *execution, size_t task)
+static void report(struct execution *execution, size_t unit)
 {
 	struct cf_runner *runner = execution->runner;
-	struct cf_item *item = task < runner->items.n ? &runner->items.v[task] : NULL;
-	json_t *row = cf_rows_conclude(runner, &execution->sched, task);
+	struct cf_item *item = unit < runner->items.n ? &runner->items.v[unit] : NULL;
+	json_t *row = cf_rows_conclude(runner, &execution->sched, unit);
 
 	if (*runner->stop && cf_row_verdict(row) == CF_INCONCLUSIVE)
 		json_object_set_new(row, CF_CUT_OFF_FLAG, json_true());
 	if (item) {
-		execution->items[task].row = row;
+		execution->items[unit].row = row;
 		item->has_ended = item->is_reported = true;
 	} else {
 		json_array_append_new(execution->findings, row);
@@ -309,11 +309,11 @@ static void carry_out(struct execution *execution, const struct cf_sched_action 
 	if (action->command == CF_DO_RUN) {
 		has_worked = start_job(execution, action);
 	} else if (action->command == CF_DO_OPEN_GATE) {
-		gate_of(execution, action->task)->is_open = true;
+		gate_of(execution, action->unit)->is_open = true;
 	} else if (action->command == CF_DO_ABANDON) {
-		gate_of(execution, action->task)->is_abandoned = true;
+		gate_of(execution, action->unit)->is_abandoned = true;
 	} else if (action->command == CF_DO_REPORT) {
-		report(execution, action->task);
+		report(execution, action->unit);
 	} else {
 		has_worked = cf_action_run(execution->runner, &execution->sched, action);
 		/* The scheduler must know that this may be why the action has failed. */

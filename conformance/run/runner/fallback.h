@@ -4,7 +4,7 @@
 
 #include "conformance/run/runner/scheduler_state.h"
 
-/* The first basic check that has a result and has not been examined; or CF_NO_TASK. */
+/* The first basic check that has a result and has not been examined; or CF_NO_UNIT. */
 size_t cf_fallback_candidate(const struct cf_scheduler *sched);
 
 /* Ends that candidate if it works, and otherwise begins the search for a fallback. Returns false if there is no

@@ -18,32 +18,32 @@
 enum { LONG_TASK_MS = 10000 };
 
 /* The next round of confirmations must wait for these cases to end. */
-static bool may_go_first(const struct cf_task *task)
+static bool may_go_first(const struct cf_unit *unit)
 {
-	const struct cf_case_info *info = task->info;
+	const struct cf_case_info *info = unit->info;
 
 	return info->tests_rules && info->stage > CF_CLIENT_TASKS && !info->is_alone && !info->is_risky &&
 	       !info->ages && !info->uses_settings && !info->sweeps_configs;
 }
 
-static bool is_ordinary_task(const struct cf_task *task)
+static bool is_ordinary_task(const struct cf_unit *unit)
 {
-	return task->info->stage == CF_CLIENT_TASKS && task->info->client && !task->info->is_alone &&
-	       !task->info->uses_settings;
+	return unit->info->stage == CF_CLIENT_TASKS && unit->info->client && !unit->info->is_alone &&
+	       !unit->info->uses_settings;
 }
 
-static bool is_client_at_work(const struct cf_task *task)
+static bool is_client_at_work(const struct cf_unit *unit)
 {
-	return task->info->client && task->mode.purpose == CF_PURPOSE_RESULT;
+	return unit->info->client && unit->mode.purpose == CF_PURPOSE_RESULT;
 }
 
 /* Without the opening case, no other can run anyway. */
 static bool has_any_stalled(const struct cf_scheduler *sched)
 {
-	for (size_t i = sched->first_open; i < sched->items && sched->tasks[i].info->stage <= CF_CORE_CASES; i++) {
-		const struct cf_task *task = &sched->tasks[i];
+	for (size_t i = sched->first_open; i < sched->items && sched->units[i].info->stage <= CF_CORE_CASES; i++) {
+		const struct cf_unit *unit = &sched->units[i];
 
-		if (task->info->is_essential && !task->info->is_opening && task->last && cf_has_stalled(task->last))
+		if (unit->info->is_essential && !unit->info->is_opening && unit->last && cf_has_stalled(unit->last))
 			return true;
 	}
 	return false;
@@ -54,57 +54,57 @@ void cf_priority_watch(struct cf_scheduler *sched)
 	if (sched->is_delayed || !sched->config.is_supervised)
 		return;
 	for (size_t k = 0; k < sched->nrunning; k++) {
-		const struct cf_task *task = &sched->tasks[sched->running[k]];
+		const struct cf_unit *unit = &sched->units[sched->running[k]];
 
-		sched->is_delayed |= is_client_at_work(task) && sched->now >= task->begun_at + LONG_TASK_MS;
+		sched->is_delayed |= is_client_at_work(unit) && sched->now >= unit->begun_at + LONG_TASK_MS;
 	}
 	sched->is_delayed |= has_any_stalled(sched);
 }
 
 /* A real client has no fallback, so only the requests with which the kit prepares and checks its task count. */
-static bool may_need_fallback(const struct cf_task *task, int api)
+static bool may_need_fallback(const struct cf_unit *unit, int api)
 {
-	if (task->info->client)
+	if (unit->info->client)
 		return api != KW_API_JoinGroup && api != KW_API_SyncGroup && api != KW_API_Heartbeat &&
 		       api != KW_API_OffsetCommit;
-	return task->info->apis.has[api];
+	return unit->info->apis.has[api];
 }
 
-static bool lets_pass(const struct cf_task *basic, const struct cf_task *task)
+static bool lets_pass(const struct cf_unit *basic, const struct cf_unit *unit)
 {
-	if (basic->state >= CF_TASK_ENDED)
+	if (basic->state >= CF_UNIT_ENDED)
 		return true;
 	if (basic->info->is_opening || !basic->last || basic->blame ||
-	    (basic->state != CF_TASK_AWAITING_FALLBACK && basic->state != CF_TASK_UNCONFIRMED))
+	    (basic->state != CF_UNIT_AWAITING_FALLBACK && basic->state != CF_UNIT_UNCONFIRMED))
 		return false;
 	struct cf_failed_request stuck = basic->last->stuck;
 
 	return !cf_is_unsuccessful(basic->last) ||
 	       (stuck.outcome && stuck.api < KC_API_KEYS && !cf_is_in_set_up(basic->last) &&
-		!may_need_fallback(task, stuck.api));
+		!may_need_fallback(unit, stuck.api));
 }
 
-static bool passes_basics(const struct cf_scheduler *sched, const struct cf_task *task)
+static bool passes_basics(const struct cf_scheduler *sched, const struct cf_unit *unit)
 {
-	for (size_t i = sched->first_open; i < sched->items && sched->tasks[i].info->stage == CF_BASICS; i++)
-		if (!lets_pass(&sched->tasks[i], task))
+	for (size_t i = sched->first_open; i < sched->items && sched->units[i].info->stage == CF_BASICS; i++)
+		if (!lets_pass(&sched->units[i], unit))
 			return false;
 	return true;
 }
 
-size_t cf_priority_task(const struct cf_scheduler *sched)
+size_t cf_priority_unit(const struct cf_scheduler *sched)
 {
-	size_t first = CF_NO_TASK;
+	size_t first = CF_NO_UNIT;
 
 	for (size_t i = sched->first_open; sched->is_delayed && i < sched->items; i++) {
-		const struct cf_task *task = &sched->tasks[i];
+		const struct cf_unit *unit = &sched->units[i];
 
-		if (task->state == CF_TASK_UNCONFIRMED && may_go_first(task) && cf_is_costly(sched, task))
-			return CF_NO_TASK;
-		if (first != CF_NO_TASK || task->state != CF_TASK_NEW)
+		if (unit->state == CF_UNIT_UNCONFIRMED && may_go_first(unit) && cf_is_costly(sched, unit))
+			return CF_NO_UNIT;
+		if (first != CF_NO_UNIT || unit->state != CF_UNIT_NEW)
 			continue;
-		if ((is_ordinary_task(task) || (may_go_first(task) && !cf_exposure(sched, task))) &&
-		    passes_basics(sched, task))
+		if ((is_ordinary_task(unit) || (may_go_first(unit) && !cf_exposure(sched, unit))) &&
+		    passes_basics(sched, unit))
 			first = i;
 	}
 	return first;
@@ -113,7 +113,7 @@ size_t cf_priority_task(const struct cf_scheduler *sched)
 static bool is_any_waiting(const struct cf_scheduler *sched)
 {
 	for (size_t i = sched->next_in_turn; i < sched->items; i++)
-		if (sched->tasks[i].state == CF_TASK_NEW && may_go_first(&sched->tasks[i]))
+		if (sched->units[i].state == CF_UNIT_NEW && may_go_first(&sched->units[i]))
 			return true;
 	return false;
 }
@@ -123,15 +123,15 @@ static bool is_any_waiting(const struct cf_scheduler *sched)
 struct cf_sched_action cf_priority_wait(const struct cf_scheduler *sched, struct cf_sched_action wait, int64_t now)
 {
 	for (size_t k = 0; sched->config.is_paced && sched->config.is_supervised && k < sched->nrunning; k++) {
-		const struct cf_task *task = &sched->tasks[sched->running[k]];
+		const struct cf_unit *unit = &sched->units[sched->running[k]];
 
-		if (!is_client_at_work(task) || (task->has_released_job && sched->is_delayed))
+		if (!is_client_at_work(unit) || (unit->has_released_job && sched->is_delayed))
 			continue;
 		if (sched->mitigations > 1 || !is_any_waiting(sched))
 			break;
-		if (now >= task->begun_at + LONG_TASK_MS)
-			return (struct cf_sched_action){.command = CF_DO_RELEASE_JOB, .task = sched->running[k]};
-		wait.until = MIN(wait.until, task->begun_at + LONG_TASK_MS);
+		if (now >= unit->begun_at + LONG_TASK_MS)
+			return (struct cf_sched_action){.command = CF_DO_RELEASE_JOB, .unit = sched->running[k]};
+		wait.until = MIN(wait.until, unit->begun_at + LONG_TASK_MS);
 		break;
 	}
 	return wait;
@@ -142,13 +142,13 @@ bool cf_priority_cases_are_done(const struct cf_scheduler *sched)
 	bool has_any = false;
 
 	for (size_t i = sched->first_open; sched->is_delayed && i < sched->items; i++) {
-		const struct cf_task *task = &sched->tasks[i];
+		const struct cf_unit *unit = &sched->units[i];
 
-		if (!may_go_first(task))
+		if (!may_go_first(unit))
 			continue;
-		bool is_long = task->state == CF_TASK_RUNNING && sched->now >= task->begun_at + LONG_TASK_MS;
+		bool is_long = unit->state == CF_UNIT_RUNNING && sched->now >= unit->begun_at + LONG_TASK_MS;
 
-		if (task->state != CF_TASK_REPORTED && task->state != CF_TASK_UNCONFIRMED && !is_long)
+		if (unit->state != CF_UNIT_REPORTED && unit->state != CF_UNIT_UNCONFIRMED && !is_long)
 			return false;
 		has_any = true;
 	}

@@ -1,9 +1,9 @@
-/* A timeout or a denial may be due to the run's own load. So such a task stays unconfirmed until it has met its
+/* A timeout or a denial may be due to the run's own load. So such a unit stays unconfirmed until it has met its
  * obstacle again, alone and with the long timeout. That takes half a minute, so it is done in rounds, and only once
- * for each symptom: one task represents all that have the same.
+ * for each symptom: one unit represents all that have the same.
  *
- * If the obstacle persists, that task confirms the symptom for the others, now and later. If it does not, they get
- * one more attempt, a few at a time. If the long timeout was all that the task needed, the rest of the run keeps it.
+ * If the obstacle persists, that unit confirms the symptom for the others, now and later. If it does not, they get
+ * one more attempt, a few at a time. If the long timeout was all that the unit needed, the rest of the run keeps it.
  * A health check (health_check.c) runs before and after each round, because a broker that hangs would confirm
  * anything.
  *
@@ -13,14 +13,14 @@
 
 #include "conformance/run/runner/budget.h"
 #include "conformance/run/runner/health_check.h"
-#include "conformance/run/runner/task_state.h"
+#include "conformance/run/runner/unit_state.h"
 
 /* A case that has run this long only waits. That takes longer to tell unless the broker is faulty, and not slow. */
 enum { GAP_MS = 1000, SLOW_GAP_MS = 5000 };
 
-static enum cf_alone alone_rule(const struct cf_task *task)
+static enum cf_alone alone_rule(const struct cf_unit *unit)
 {
-	return cf_obstacles[task->last->attempt.obstacle].alone;
+	return cf_obstacles[unit->last->attempt.obstacle].alone;
 }
 
 /* The API of a failed set-up is in no step. */
@@ -31,49 +31,49 @@ static bool are_alike(const struct cf_attempt_result *a, const struct cf_attempt
 	       (a->attempt.step > 0 || a->stuck.api == b->stuck.api);
 }
 
-static size_t confirming_task(const struct cf_scheduler *sched, const struct cf_task *task)
+static size_t confirming_unit(const struct cf_scheduler *sched, const struct cf_unit *unit)
 {
-	for (size_t i = 0; alone_rule(task) == CF_ALONE_PER_SYMPTOM && i < sched->items; i++)
-		if (sched->tasks[i].confirms_symptom && are_alike(task->last, sched->tasks[i].last))
+	for (size_t i = 0; alone_rule(unit) == CF_ALONE_PER_SYMPTOM && i < sched->items; i++)
+		if (sched->units[i].confirms_symptom && are_alike(unit->last, sched->units[i].last))
 			return i;
-	return CF_NO_TASK;
+	return CF_NO_UNIT;
 }
 
 void cf_confirm_by_symptom(struct cf_scheduler *sched)
 {
 	for (size_t i = sched->first_open; !sched->is_confirming && i < sched->items; i++) {
-		struct cf_task *task = &sched->tasks[i];
+		struct cf_unit *unit = &sched->units[i];
 
-		if (task->state != CF_TASK_UNCONFIRMED || task->is_unchecked || task->is_symptom_new)
+		if (unit->state != CF_UNIT_UNCONFIRMED || unit->is_unchecked || unit->is_symptom_new)
 			continue;
-		task->depends_on = confirming_task(sched, task);
-		task->is_symptom_new = task->depends_on == CF_NO_TASK;
-		if (!task->is_symptom_new)
-			cf_task_end(sched, i);
+		unit->depends_on = confirming_unit(sched, unit);
+		unit->is_symptom_new = unit->depends_on == CF_NO_UNIT;
+		if (!unit->is_symptom_new)
+			cf_unit_end(sched, i);
 	}
 }
 
-static bool must_precede(const struct cf_scheduler *sched, const struct cf_task *task, const struct cf_task *next)
+static bool must_precede(const struct cf_scheduler *sched, const struct cf_unit *unit, const struct cf_unit *next)
 {
-	if (task->info->stage < next->info->stage || (task->info->is_opening && sched->config.is_supervised))
+	if (unit->info->stage < next->info->stage || (unit->info->is_opening && sched->config.is_supervised))
 		return true;
 	/* The closing sanity case must see what the repeats do to the broker. */
 	if (next->info->is_essential && next->info->stage == CF_OTHER_CASES)
 		return true;
 	/* Its data must age while the other cases run. */
-	if (!task->has_had_turn)
+	if (!unit->has_had_turn)
 		return !sched->has_failure || next->info->ages;
-	return next->info->is_risky && !cf_tasks_fit(task, next);
+	return next->info->is_risky && !cf_units_fit(unit, next);
 }
 
 bool cf_confirm_is_due(const struct cf_scheduler *sched)
 {
 	for (size_t i = sched->first_open; i < sched->items; i++) {
-		const struct cf_task *task = &sched->tasks[i];
+		const struct cf_unit *unit = &sched->units[i];
 
-		if (task->state == CF_TASK_UNCONFIRMED &&
-		    (cf_is_costly(sched, task) || (sched->next_in_turn < sched->items &&
-						   must_precede(sched, task, &sched->tasks[sched->next_in_turn]))))
+		if (unit->state == CF_UNIT_UNCONFIRMED &&
+		    (cf_is_costly(sched, unit) || (sched->next_in_turn < sched->items &&
+						   must_precede(sched, unit, &sched->units[sched->next_in_turn]))))
 			return true;
 	}
 	return false;
@@ -86,7 +86,7 @@ int64_t cf_confirm_gap_ms(const struct cf_scheduler *sched)
 
 /* ---- a round ---- */
 
-static bool represents(const struct cf_task *chosen, const struct cf_task *other)
+static bool represents(const struct cf_unit *chosen, const struct cf_unit *other)
 {
 	return alone_rule(other) == alone_rule(chosen) &&
 	       (alone_rule(chosen) == CF_ALONE_EACH || are_alike(chosen->last, other->last));
@@ -94,10 +94,10 @@ static bool represents(const struct cf_task *chosen, const struct cf_task *other
 
 /* A confirmation mostly waits, and a young broker has dozens of symptoms. So the next one begins
  * when the one before has ended, or has run so long that it must be waiting. */
-static bool may_join(const struct cf_scheduler *sched, const struct cf_task *first, const struct cf_task *task)
+static bool may_join(const struct cf_scheduler *sched, const struct cf_unit *first, const struct cf_unit *unit)
 {
 	return sched->config.is_paced && !sched->has_quota && alone_rule(first) == CF_ALONE_PER_SYMPTOM &&
-	       alone_rule(task) == CF_ALONE_PER_SYMPTOM;
+	       alone_rule(unit) == CF_ALONE_PER_SYMPTOM;
 }
 
 /* A new symptom of a cause that has spent its budget is not worth a round. */
@@ -106,49 +106,49 @@ static bool begin_round(struct cf_scheduler *sched)
 	size_t chosen[CF_MAX_JOBS], count = 0;
 
 	for (size_t i = sched->first_open; i < sched->items; i++) {
-		struct cf_task *task = &sched->tasks[i];
+		struct cf_unit *unit = &sched->units[i];
 
-		task->representative = CF_NO_TASK;
-		if (task->state != CF_TASK_UNCONFIRMED)
+		unit->representative = CF_NO_UNIT;
+		if (unit->state != CF_UNIT_UNCONFIRMED)
 			continue;
-		struct cf_block spent = {CF_OVER_BUDGET, cf_exhausted_cause(sched, task)};
+		struct cf_block spent = {CF_OVER_BUDGET, cf_exhausted_cause(sched, unit)};
 
-		if (spent.cause != CF_NO_TASK && spent.cause == cf_cause_of(sched, task->last)->confirmed_by) {
-			cf_task_block(sched, i, spent);
+		if (spent.cause != CF_NO_UNIT && spent.cause == cf_cause_of(sched, unit->last)->confirmed_by) {
+			cf_unit_block(sched, i, spent);
 			sched->is_confirming = true;
 			continue;
 		}
 		for (size_t k = 0; k < count; k++)
-			if (represents(&sched->tasks[chosen[k]], task))
-				task->representative = chosen[k];
-		if (task->representative != CF_NO_TASK || count == CF_MAX_JOBS ||
-		    (count > 0 && !may_join(sched, &sched->tasks[chosen[0]], task)))
+			if (represents(&sched->units[chosen[k]], unit))
+				unit->representative = chosen[k];
+		if (unit->representative != CF_NO_UNIT || count == CF_MAX_JOBS ||
+		    (count > 0 && !may_join(sched, &sched->units[chosen[0]], unit)))
 			continue;
 		chosen[count++] = i;
-		cf_task_queue(task, CF_PURPOSE_CONFIRM);
+		cf_unit_queue(unit, CF_PURPOSE_CONFIRM);
 		sched->is_confirming = true;
 	}
 	return sched->is_confirming;
 }
 
-static void finish_confirmation(struct cf_scheduler *sched, size_t task)
+static void finish_confirmation(struct cf_scheduler *sched, size_t unit)
 {
-	struct cf_task *own = &sched->tasks[task];
+	struct cf_unit *own = &sched->units[unit];
 	const struct cf_attempt *attempt = &own->last->attempt;
-	struct cf_decision decision = cf_task_decision(sched, own);
+	struct cf_decision decision = cf_unit_decision(sched, own);
 	bool has_cleared = alone_rule(own) == CF_ALONE_NONE;
 
 	own->confirms_symptom = !has_cleared && decision.action == CF_DONE && !decision.doubt &&
 				!attempt->is_tolerated && !own->last->is_blocked;
 	sched->is_slow |= own->last->was_slow && has_cleared && attempt->verdict != CF_FAIL;
-	cf_task_release(sched, task);
+	cf_unit_release(sched, unit);
 	if (own->confirms_symptom)
-		cf_withhold_request(sched, task, own->last);
+		cf_withhold_request(sched, unit, own->last);
 }
 
-static bool has_cleared(const struct cf_task *representative)
+static bool has_cleared(const struct cf_unit *representative)
 {
-	return representative->state == CF_TASK_AGING ||
+	return representative->state == CF_UNIT_AGING ||
 	       (representative->count > 0 && alone_rule(representative) == CF_ALONE_NONE);
 }
 
@@ -156,39 +156,39 @@ static bool has_cleared(const struct cf_task *representative)
 static void end_round(struct cf_scheduler *sched)
 {
 	for (size_t i = sched->first_open; i < sched->items; i++) {
-		struct cf_task *task = &sched->tasks[i];
+		struct cf_unit *unit = &sched->units[i];
 
-		task->is_symptom_new = false;
-		if (task->state != CF_TASK_UNCONFIRMED || task->representative == CF_NO_TASK || task->was_retried ||
-		    task->info->is_staggered || !has_cleared(&sched->tasks[task->representative]))
+		unit->is_symptom_new = false;
+		if (unit->state != CF_UNIT_UNCONFIRMED || unit->representative == CF_NO_UNIT || unit->was_retried ||
+		    unit->info->is_staggered || !has_cleared(&sched->units[unit->representative]))
 			continue;
-		task->was_retried = true;
-		cf_task_queue(task, CF_PURPOSE_RETRY);
+		unit->was_retried = true;
+		cf_unit_queue(unit, CF_PURPOSE_RETRY);
 	}
 	for (int cause = 0; cause < CF_CAUSES; cause++)
-		if (sched->budget.of[cause].confirmed_by == CF_NO_TASK)
+		if (sched->budget.of[cause].confirmed_by == CF_NO_UNIT)
 			sched->budget.of[cause].ms = 0;
 	sched->is_confirming = false;
 }
 
-static size_t find_in_state(const struct cf_scheduler *sched, enum cf_task_state state)
+static size_t find_in_state(const struct cf_scheduler *sched, enum cf_unit_state state)
 {
 	for (size_t i = sched->first_open; i < sched->items; i++)
-		if (sched->tasks[i].state == state)
+		if (sched->units[i].state == state)
 			return i;
-	return CF_NO_TASK;
+	return CF_NO_UNIT;
 }
 
 bool cf_confirm_step(struct cf_scheduler *sched)
 {
 	if (!sched->is_confirming)
-		return find_in_state(sched, CF_TASK_UNCONFIRMED) != CF_NO_TASK &&
+		return find_in_state(sched, CF_UNIT_UNCONFIRMED) != CF_NO_UNIT &&
 		       (cf_health_check(sched) || begin_round(sched));
 	if (cf_health_check(sched))
 		return true;
-	size_t waiting = find_in_state(sched, CF_TASK_AWAITING_HEALTH);
+	size_t waiting = find_in_state(sched, CF_UNIT_AWAITING_HEALTH);
 
-	if (waiting != CF_NO_TASK)
+	if (waiting != CF_NO_UNIT)
 		finish_confirmation(sched, waiting);
 	else
 		end_round(sched);

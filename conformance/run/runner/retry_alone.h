@@ -6,7 +6,7 @@
 
 /* Whether a round of confirmations should begin before any further case does. */
 bool cf_confirm_is_due(const struct cf_scheduler *sched);
-/* Ends the unconfirmed tasks whose symptom another task has confirmed. Call it after each event. */
+/* Ends the unconfirmed units whose symptom another unit has confirmed. Call it after each event. */
 void cf_confirm_by_symptom(struct cf_scheduler *sched);
 /* Takes the next step of a round, and returns false if none is needed. No attempt may be running. */
 bool cf_confirm_step(struct cf_scheduler *sched);

@@ -59,14 +59,14 @@ void cf_row_add_repeat(json_t *row, json_t *repeat, json_t *outcome)
 }
 
 /* Lists an attempt that did not decide, and names its reason in the member for its kind of repeat. */
-static void describe_attempt(json_t *row, const struct cf_task *task, const struct cf_attempt_result *result)
+static void describe_attempt(json_t *row, const struct cf_unit *unit, const struct cf_attempt_result *result)
 {
 	const struct cf_attempt *attempt = &result->attempt;
 	json_t *reason = json_object_get(cf_log_of(result)->row, "reason");
 
 	list_attempt(row, attempt, reason);
 	if (attempt->obstacle == CF_OBSTACLE_FOREIGN_ID) {
-		if (cf_log_of(task->last)->stand_ins && !json_object_get(row, "idsReplaced"))
+		if (cf_log_of(unit->last)->stand_ins && !json_object_get(row, "idsReplaced"))
 			json_object_set(row, "idsReplaced", reason);
 	} else if (attempt->obstacle && cf_obstacles[attempt->obstacle].repeats == 0 &&
 		   attempt->verdict != cf_row_verdict(row)) {
@@ -74,19 +74,19 @@ static void describe_attempt(json_t *row, const struct cf_task *task, const stru
 	}
 }
 
-static void add_other_attempts(json_t *row, const struct cf_task *task, const struct cf_attempt_result *evidence)
+static void add_other_attempts(json_t *row, const struct cf_unit *unit, const struct cf_attempt_result *evidence)
 {
-	for (const struct cf_attempt_log *log = cf_log_of(task->last); log; log = log->earlier)
+	for (const struct cf_attempt_log *log = cf_log_of(unit->last); log; log = log->earlier)
 		if (log != cf_log_of(evidence))
 			carry_over(row, log->row);
-	for (size_t i = 0; i < task->count; i++)
-		if (task->results[i] != evidence)
-			describe_attempt(row, task, task->results[i]);
+	for (size_t i = 0; i < unit->count; i++)
+		if (unit->results[i] != evidence)
+			describe_attempt(row, unit, unit->results[i]);
 }
 
 /* ---- the reason for each rule ---- */
 
-static void write_block_reason(const struct cf_scheduler *sched, json_t *row, const struct cf_task *task,
+static void write_block_reason(const struct cf_scheduler *sched, json_t *row, const struct cf_unit *unit,
 			       const struct cf_conclusion *c)
 {
 	static const char *const because[] = {
@@ -99,33 +99,33 @@ static void write_block_reason(const struct cf_scheduler *sched, json_t *row, co
 	};
 	char cause[CF_CAUSE_SIZE];
 
-	if (c->depends_on == CF_NO_TASK)
+	if (c->depends_on == CF_NO_UNIT)
 		return;
-	cf_task_id(sched, c->depends_on, cause);
-	if (c->evidence && task->block_reason != CF_SET_UP_CRASHES)
+	cf_unit_id(sched, c->depends_on, cause);
+	if (c->evidence && unit->block_reason != CF_SET_UP_CRASHES)
 		set_reason(row, json_sprintf("stopped by the bug that %s shows: %s", cause, cf_text(row, "reason")));
 	else
-		set_reason(row, json_sprintf("not run, because %s: see %s", because[task->block_reason], cause));
+		set_reason(row, json_sprintf("not run, because %s: see %s", because[unit->block_reason], cause));
 	json_object_del(row, "differences");
 	/* A slow stop is no failure, and so no cause. */
-	if (task->block_reason != CF_STOP_IS_SLOW)
+	if (unit->block_reason != CF_STOP_IS_SLOW)
 		json_object_set_new(row, CF_BLOCKED_BY, json_string(cause));
 }
 
-static void write_reason(const struct cf_scheduler *sched, json_t *row, const struct cf_task *task,
+static void write_reason(const struct cf_scheduler *sched, json_t *row, const struct cf_unit *unit,
 			 const struct cf_conclusion *c)
 {
 	switch (c->found_by) {
 	case CF_BY_BUDGET:
 	case CF_BY_BLOCKED:
-		write_block_reason(sched, row, task, c);
+		write_block_reason(sched, row, unit, c);
 		break;
 	case CF_BY_LOST_BROKER:
 		json_object_del(row, "differences");
-		set_reason(row, task->role == CF_ROLE_CASE
+		set_reason(row, unit->role == CF_ROLE_CASE
 					? json_string(LOST_BROKER)
 					: json_sprintf("another broker went down during %s, but that did not recur",
-						       cf_text(cf_log_of(task->last)->row, "id")));
+						       cf_text(cf_log_of(unit->last)->row, "id")));
 		break;
 	case CF_BY_UNSTEADY_OBSTACLE:
 		set_reason(row, json_sprintf("%s: %s", c->doubt, cf_text(row, "reason")));
@@ -283,17 +283,17 @@ void cf_rows_read_faults(struct cf_attempt_log *log, const struct cf_instance *i
 
 /* ---- the row ---- */
 
-static json_t *begin_row(const struct cf_scheduler *sched, size_t task, const struct cf_instance *instance,
+static json_t *begin_row(const struct cf_scheduler *sched, size_t unit, const struct cf_instance *instance,
 			 const struct cf_conclusion *c)
 {
-	const struct cf_task *own = &sched->tasks[task];
+	const struct cf_unit *own = &sched->units[unit];
 	const struct cf_attempt_log *crash = own->blame ? cf_log_of(own->crash) : NULL;
 	json_t *row = cf_is_crash_finding(own) ? outage_row(crash, instance)
 		      : c->evidence	       ? draft(cf_log_of(c->evidence), c->variant, crash)
 					       : blank_row(instance);
 	char id[CF_CAUSE_SIZE];
 
-	json_object_set_new(row, "id", json_string(cf_task_id(sched, task, id)));
+	json_object_set_new(row, "id", json_string(cf_unit_id(sched, unit, id)));
 	if (cf_is_finding(own))
 		json_object_set_new(row, "foundIn", json_string(instance->id));
 	if (own->role == CF_ROLE_HANG)
@@ -305,15 +305,15 @@ static json_t *begin_row(const struct cf_scheduler *sched, size_t task, const st
 }
 
 /* Makes the row of a broken basic a failure of the workflow that owns the broken request. */
-static void describe_fault(json_t *row, const struct cf_task *task, const struct cf_conclusion *c)
+static void describe_fault(json_t *row, const struct cf_unit *unit, const struct cf_conclusion *c)
 {
-	struct cf_failed_request request = cf_request_at_fault(task->blame ? task->crash : c->evidence);
+	struct cf_failed_request request = cf_request_at_fault(unit->blame ? unit->crash : c->evidence);
 	const char *api = kw_api_name(request.api);
 
-	if (task->broken_api >= 0)
+	if (unit->broken_api >= 0)
 		json_object_set_new(row, CF_BROKEN_API, json_string(api));
-	if (task->works_up_to >= 0)
-		json_object_set_new(row, CF_WORKS_UP_TO, json_integer(task->works_up_to));
+	if (unit->works_up_to >= 0)
+		json_object_set_new(row, CF_WORKS_UP_TO, json_integer(unit->works_up_to));
 	if (!request.outcome)
 		return;
 	if (c->kind == CF_KIND_GROUP_STALLS && request.outcome == CF_GOT_SILENCE)
@@ -337,11 +337,11 @@ static void end_row(json_t *row, const struct cf_conclusion *c, const char *othe
 				    json_pack("{s:s, s:s*}", "rule", cf_verdict_rules[c->rule].name, "case", other));
 }
 
-json_t *cf_rows_conclude(const struct cf_runner *runner, const struct cf_scheduler *sched, size_t task)
+json_t *cf_rows_conclude(const struct cf_runner *runner, const struct cf_scheduler *sched, size_t unit)
 {
-	const struct cf_task *own = &sched->tasks[task];
-	struct cf_conclusion c = cf_conclude(sched, task);
-	json_t *row = begin_row(sched, task, &runner->items.v[own->item].instance, &c);
+	const struct cf_unit *own = &sched->units[unit];
+	struct cf_conclusion c = cf_conclude(sched, unit);
+	json_t *row = begin_row(sched, unit, &runner->items.v[own->item].instance, &c);
 	char other[CF_CAUSE_SIZE];
 
 	write_reason(sched, row, own, &c);
@@ -353,8 +353,8 @@ json_t *cf_rows_conclude(const struct cf_runner *runner, const struct cf_schedul
 	    (own->broken_api >= 0 || cf_is_broken(&c)))
 		describe_fault(row, own, &c);
 	end_row(row, &c,
-		c.depends_on == CF_NO_TASK ? json_string_value(json_object_get(row, CF_BLOCKED_BY))
-					   : cf_task_id(sched, c.depends_on, other));
+		c.depends_on == CF_NO_UNIT ? json_string_value(json_object_get(row, CF_BLOCKED_BY))
+					   : cf_unit_id(sched, c.depends_on, other));
 	return row;
 }
 
@@ -367,19 +367,19 @@ void cf_row_conclude(json_t *row, const struct cf_profile *profile)
 	enum cf_verdict judged = kind ? CF_FAIL : CF_PASS;
 	struct cf_attempt_result result = {
 		.attempt = {.verdict = unjudged[kind] ? unjudged[kind] : judged, .kind = kind},
-		.like_basic = CF_NO_TASK};
-	struct cf_task task = {.info = &(struct cf_case_info){.id = cf_text(row, "id")},
+		.like_basic = CF_NO_UNIT};
+	struct cf_unit unit = {.info = &(struct cf_case_info){.id = cf_text(row, "id")},
 			       .results = {&result},
 			       .count = 1,
 			       .crash = &result,
 			       .blame = kind == CF_KIND_CRASHED ? CF_ONLY_SUSPECT : CF_UNBLAMED,
-			       .depends_on = CF_NO_TASK};
+			       .depends_on = CF_NO_UNIT};
 	struct cf_store store = {0};
 
 	write_verdict(row, result.attempt.verdict);
 	for (enum cf_row_variant variant = 0; variant < CF_ROW_VARIANTS; variant++)
 		result.rows[variant] = variant ? result.rows[0] : cf_row_read(&store, row);
-	struct cf_conclusion c = cf_conclude(&(struct cf_scheduler){.config.profile = profile, .tasks = &task}, 0);
+	struct cf_conclusion c = cf_conclude(&(struct cf_scheduler){.config.profile = profile, .units = &unit}, 0);
 
 	end_row(row, &c, NULL);
 	cf_store_fini(&store);

@@ -1,15 +1,15 @@
 /* The scheduler's state, the events that change it, and the actions that follow from it.
  *
  *	cf_scheduler_next(sched) -> action -> execute.c -> event -> cf_scheduler_handle(sched, event)
- *	cf_conclude(sched, task) -> conclusion -> rows.c -> the reports
+ *	cf_conclude(sched, unit) -> conclusion -> rows.c -> the reports
  *
  * The scheduler is deterministic: the same events in the same order give the same actions and verdicts. It uses no
  * thread, clock, socket or JSON, so a test can drive a whole run with a virtual clock and a scripted broker
  * (tests/run/runner/test_simulation.c).
  *
- * Each selected case is a task. A "basic" is one of the basic checks that begin a run: a case for a few requests
- * that every client needs. The scheduler adds two other kinds of task. A probe runs a basic again, to learn whether
- * the broker hangs or an older API version works. A finding reports a fault that belongs to no case. */
+ * Each selected case is a unit of work. A "basic" is one of the basic checks that begin a run: a case for a few
+ *requests that every client needs. The scheduler adds two other kinds of unit. A recheck runs a basic again, to learn
+ *whether the broker hangs or an older API version works. A finding reports a fault that belongs to no case. */
 #ifndef KASSAY_CONFORMANCE_RUNNER_SCHEDULER_STATE_H
 #define KASSAY_CONFORMANCE_RUNNER_SCHEDULER_STATE_H
 
@@ -22,10 +22,10 @@ enum { CF_NEAR_JOBS = 16, CF_MAX_JOBS = 64 };
 /* Why an attempt is made, by rising priority. While an attempt is queued, none of a lower priority begins. */
 enum cf_purpose {
 	CF_PURPOSE_RESULT,    /* the case's ordinary attempt */
-	CF_PURPOSE_RETRY,     /* another task's similar obstacle did not recur */
+	CF_PURPOSE_RETRY,     /* another unit's similar obstacle did not recur */
 	CF_PURPOSE_CONFIRM,   /* to see whether an obstacle recurs alone, with the long timeout */
-	CF_PURPOSE_REPRODUCE, /* the task was running when the broker crashed or hung */
-	CF_PURPOSE_PROBE,
+	CF_PURPOSE_REPRODUCE, /* the unit was running when the broker crashed or hung */
+	CF_PURPOSE_RECHECK,
 };
 
 /* How an attempt runs. */
@@ -40,27 +40,27 @@ struct cf_mode {
 };
 
 enum cf_command {
-	CF_DO_RUN,	   /* begin an attempt of the task */
+	CF_DO_RUN,	   /* begin an attempt of the unit */
 	CF_DO_OPEN_GATE,   /* let the attempt go on from its `age` step */
 	CF_DO_ABANDON,	   /* end the attempt at its `age` step */
 	CF_DO_RELEASE_JOB, /* the attempt only waits, so it no longer counts towards --jobs */
-	CF_DO_SKIP,	   /* a known fault keeps the task from running */
-	CF_DO_REPORT,	   /* write the task's row, because its conclusion is final */
-	CF_DO_ANNOUNCE,	   /* print the task's failure now, because confirming it takes a while */
+	CF_DO_SKIP,	   /* a known fault keeps the unit from running */
+	CF_DO_REPORT,	   /* write the unit's row, because its conclusion is final */
+	CF_DO_ANNOUNCE,	   /* print the unit's failure now, because confirming it takes a while */
 	CF_DO_PING,	   /* see whether the broker responds to a handshake */
 	CF_DO_REVIVE,	   /* start a lost broker again, or wait for it */
 	CF_DO_RESTART,	   /* restart a broker that hangs */
 	CF_DO_ADD_BREAK,   /* note that `request` does not work, down to `lowest_version` (target/broken.h) */
 	CF_DO_SET_CEILING, /* note that `request` is the newest version that works */
 	CF_DO_RECALIBRATE, /* calibrate again, because topics are now set up in another way */
-	CF_DO_GIVE_UP,	   /* stop the run, because the task shows that nothing can be tested */
+	CF_DO_GIVE_UP,	   /* stop the run, because the unit shows that nothing can be tested */
 	CF_DO_WAIT,	   /* wait for an event, but at most until `until` */
 	CF_DO_END,
 };
 
 struct cf_sched_action {
 	enum cf_command command;
-	size_t task;
+	size_t unit;
 	struct cf_mode mode;
 	int pause_ms; /* before the attempt */
 	int64_t until;
@@ -76,30 +76,30 @@ enum cf_sched_event_type { CF_ACTION_DONE, CF_ACTION_FAILED, CF_ATTEMPT_ENDED, C
 struct cf_sched_event {
 	enum cf_sched_event_type type;
 	int64_t at;
-	struct cf_sched_action action;		/* for an event of an attempt, only the task is needed */
+	struct cf_sched_action action;		/* for an event of an attempt, only the unit is needed */
 	const struct cf_attempt_result *result; /* of an attempt that has ended; it must outlive the scheduler */
 };
 
-/* ---- tasks ---- */
+/* ---- units ---- */
 
-/* task_state.c shows the transitions. The last two states are final. */
-enum cf_task_state {
-	CF_TASK_NEW,
-	CF_TASK_QUEUED, /* for an attempt in its mode */
-	CF_TASK_RUNNING,
-	CF_TASK_REPEATING,	   /* it runs again at once, in the same mode */
-	CF_TASK_AGING,		   /* it waits at its `age` step */
-	CF_TASK_UNCONFIRMED,	   /* it must run alone, to confirm its obstacle */
-	CF_TASK_SUSPECT,	   /* the broker was lost during its attempt */
-	CF_TASK_AWAITING_HEALTH,   /* its result counts once a health check has passed */
-	CF_TASK_AWAITING_FALLBACK, /* a basic or a finding for which a fallback may be needed */
-	CF_TASK_ENDED,
-	CF_TASK_REPORTED,
+/* unit_state.c shows the transitions. The last two states are final. */
+enum cf_unit_state {
+	CF_UNIT_NEW,
+	CF_UNIT_QUEUED, /* for an attempt in its mode */
+	CF_UNIT_RUNNING,
+	CF_UNIT_REPEATING,	   /* it runs again at once, in the same mode */
+	CF_UNIT_AGING,		   /* it waits at its `age` step */
+	CF_UNIT_UNCONFIRMED,	   /* it must run alone, to confirm its obstacle */
+	CF_UNIT_SUSPECT,	   /* the broker was lost during its attempt */
+	CF_UNIT_AWAITING_HEALTH,   /* its result counts once a health check has passed */
+	CF_UNIT_AWAITING_FALLBACK, /* a basic or a finding for which a fallback may be needed */
+	CF_UNIT_ENDED,
+	CF_UNIT_REPORTED,
 };
 
-enum cf_task_role {
+enum cf_unit_role {
 	CF_ROLE_CASE,
-	CF_ROLE_PROBE,		  /* it has no row, unless it becomes a finding in one of the following roles */
+	CF_ROLE_RECHECK,	  /* it has no row, unless it becomes a finding in one of the following roles */
 	CF_ROLE_FURTHER_FAULT,	  /* a second fault of a basic, behind the one that its own row reports */
 	CF_ROLE_CRASHING_VERSION, /* an older version that crashed the broker when it was tried as a fallback */
 	CF_ROLE_HANG,
@@ -107,7 +107,7 @@ enum cf_task_role {
 	CF_ROLE_PEER_CRASH, /* such a crash of another broker of the cluster */
 };
 
-/* Why a task is not run, or its result is not used. */
+/* Why a unit is not run, or its result is not used. */
 enum cf_block_reason {
 	CF_NOT_BLOCKED,
 	CF_CASE_CRASHES,  /* other versions of the case have crashed the broker */
@@ -119,42 +119,42 @@ enum cf_block_reason {
 	CF_ORDINARY_TASK_FAILS, /* its client has failed the ordinary task of its workflow */
 };
 
-/* How certain it is that a task has caused a crash or a hang. */
+/* How certain it is that a unit has caused a crash or a hang. */
 enum cf_blame {
 	CF_UNBLAMED,
 	CF_GUESSED,	 /* a finding, which names the likeliest request */
-	CF_ONLY_SUSPECT, /* no other task was running */
-	CF_REPRODUCED,	 /* the task did it again, alone on a restarted broker */
+	CF_ONLY_SUSPECT, /* no other unit was running */
+	CF_REPRODUCED,	 /* the unit did it again, alone on a restarted broker */
 };
 
-struct cf_task {
+struct cf_unit {
 	const struct cf_case_info *info;
-	size_t item; /* the index of its case; for a probe or a finding, that of its basic */
-	enum cf_task_role role;
-	enum cf_task_state state;
+	size_t item; /* the index of its case; for a recheck or a finding, that of its basic */
+	enum cf_unit_role role;
+	enum cf_unit_state state;
 	struct cf_mode mode;
 
 	const struct cf_attempt_result *results[CF_MAX_ATTEMPTS]; /* of the attempts that count */
 	size_t count;
 	const struct cf_attempt_result *last;	    /* of the last attempt, even if that was discarded */
 	const struct cf_attempt_result *wrong_data; /* the first result with wrong data, which is never discarded */
-	const struct cf_attempt_result *crash; /* of the attempt that crashed the broker, if the task has any blame */
+	const struct cf_attempt_result *crash; /* of the attempt that crashed the broker, if the unit has any blame */
 	enum cf_blame blame;
 	enum cf_block_reason block_reason;
-	size_t depends_on; /* the task that blocks it or confirms its symptom, or CF_NO_TASK */
+	size_t depends_on; /* the unit that blocks it or confirms its symptom, or CF_NO_UNIT */
 
 	int64_t begun_at;
 	double cost_ms;	       /* of the current attempt (budget.c) */
 	unsigned broker_epoch; /* in which that attempt began */
-	int rank;	       /* of two queued tasks, the lower goes first */
+	int rank;	       /* of two queued units, the lower goes first */
 	int discarded;	       /* the number of its attempts that a crash or a hang has invalidated */
-	size_t representative; /* the task with the same symptom that runs alone in its place */
+	size_t representative; /* the unit with the same symptom that runs alone in its place */
 	bool has_had_turn;     /* it has begun in its place in the order of the cases */
 	bool ran_concurrently; /* its last attempt has overlapped with another */
 	bool has_released_job, is_abandoned;
 	bool is_unchecked;     /* it was unsuccessful, and no health check has passed since */
 	bool confirms_symptom; /* its obstacle persisted when it ran alone */
-	bool is_symptom_new;   /* no task has confirmed its symptom so far */
+	bool is_symptom_new;   /* no unit has confirmed its symptom so far */
 	bool is_untried;       /* it may have caused a hang, and has not run alone since */
 	bool was_retried;
 
@@ -163,21 +163,21 @@ struct cf_task {
 	int broken_api, works_up_to; /* negative for none */
 };
 
-static inline bool cf_is_finding(const struct cf_task *task)
+static inline bool cf_is_finding(const struct cf_unit *unit)
 {
-	return task->role != CF_ROLE_CASE && task->role != CF_ROLE_PROBE;
+	return unit->role != CF_ROLE_CASE && unit->role != CF_ROLE_RECHECK;
 }
 
-/* Whether the task reports a crash that no case explains. It has no attempt of its own, only that of the likeliest
+/* Whether the unit reports a crash that no case explains. It has no attempt of its own, only that of the likeliest
  * suspect. */
-static inline bool cf_is_crash_finding(const struct cf_task *task)
+static inline bool cf_is_crash_finding(const struct cf_unit *unit)
 {
-	return task->role == CF_ROLE_CRASH || task->role == CF_ROLE_PEER_CRASH;
+	return unit->role == CF_ROLE_CRASH || unit->role == CF_ROLE_PEER_CRASH;
 }
 
-static inline bool cf_is_sole_cause(const struct cf_task *task)
+static inline bool cf_is_sole_cause(const struct cf_unit *unit)
 {
-	return task->blame == CF_ONLY_SUSPECT || task->blame == CF_REPRODUCED;
+	return unit->blame == CF_ONLY_SUSPECT || unit->blame == CF_REPRODUCED;
 }
 
 /* ---- the state of budget.c, crash_recovery.c, health_check.c and fallback.c ---- */
@@ -187,7 +187,7 @@ enum { CF_UNKNOWN_API = KC_API_KEYS, CF_CAUSES = CF_UNKNOWN_API + CF_NKINDS };
 
 /* The time that one cause of stalls or crashes has cost the run. */
 struct cf_cost {
-	size_t confirmed_by; /* a task that has certainly failed by this cause, or CF_NO_TASK */
+	size_t confirmed_by; /* a unit that has certainly failed by this cause, or CF_NO_UNIT */
 	bool is_known;	     /* the baseline has that failure */
 	double ms;
 	uint64_t families;  /* the families of the cases that have met the cause, one bit each */
@@ -202,7 +202,7 @@ struct cf_cost {
 
 struct cf_budget {
 	struct cf_cost of[CF_CAUSES];
-	int confirmed[CF_CAUSES], nconfirmed; /* the causes that a task has confirmed */
+	int confirmed[CF_CAUSES], nconfirmed; /* the causes that a unit has confirmed */
 	struct cf_cost outages;		      /* the crashes and hangs that no case explains */
 	int unaffected;			      /* cases that have run to their verdict without meeting any cause */
 	int unaffected_rules[CF_CAUSES];      /* those of them that test rules, by the APIs that they use */
@@ -227,19 +227,19 @@ struct cf_health {
 		CF_RUNNING_SUSPECT,
 		CF_CHECKING_SUSPECT
 	} phase;
-	size_t probe, hang, suspect;
-	struct cf_api_set suspicious; /* the APIs at which unchecked tasks have stopped */
+	size_t recheck, hang, suspect;
+	struct cf_api_set suspicious; /* the APIs at which unchecked units have stopped */
 	size_t unchecked;
 	bool is_urgent, survives_restart;
 	bool restarts_for_rules; /* hangs have spent their budget, and only the cases on rules still run */
 	int false_alarms, hangs, suspects_left;
 	int64_t began_at;
-	size_t lasting_hang; /* the finding of a hang that the run cannot end, or CF_NO_TASK */
+	size_t lasting_hang; /* the finding of a hang that the run cannot end, or CF_NO_UNIT */
 };
 
 struct cf_fallback {
 	enum { CF_NO_FALLBACK, CF_TRYING_OLDER, CF_TRYING_NEWER, CF_TRYING_WITHOUT, CF_TRYING_PATIENCE } phase;
-	size_t fault, probe, working_probe;
+	size_t fault, recheck, working_recheck;
 	int version, slow_tries, faults;
 	bool is_slow;
 };
@@ -262,8 +262,8 @@ enum { CF_MAX_QUEUED_ACTIONS = 8 };
 
 struct cf_scheduler {
 	struct cf_sched_config config;
-	struct cf_task *tasks;
-	size_t items, count, capacity; /* numbers of tasks; the selected cases (items) come first */
+	struct cf_unit *units;
+	size_t items, count, capacity; /* numbers of units; the selected cases (items) come first */
 	size_t *running, nrunning;     /* in the order of their start */
 	size_t nrepeating;
 	size_t first_open, next_in_turn; /* the first items that are not reported, and have had no turn */
@@ -273,7 +273,7 @@ struct cf_scheduler {
 
 	int jobs;
 	unsigned broker_epoch;	   /* how often the broker has been revived or restarted */
-	size_t attempts_in_epoch;  /* since the last restart, without probes */
+	size_t attempts_in_epoch;  /* since the last restart, without rechecks */
 	bool has_deleted_in_epoch; /* since then, a case has sent a DeleteTopics of its own */
 	int mitigations;	   /* how often an outage has made the run more careful */
 	bool is_stopped;
@@ -296,26 +296,26 @@ bool cf_scheduler_init(struct cf_scheduler *sched, const struct cf_sched_config 
 		       const struct cf_case_info *infos, size_t items);
 void cf_scheduler_fini(struct cf_scheduler *sched);
 
-/* Adds a task for the item, and returns its index. That may move all tasks. Without memory, it stops the run and
- * returns CF_NO_TASK. */
-size_t cf_task_add(struct cf_scheduler *sched, size_t item, enum cf_task_role role);
-/* Like cf_task_add(), for a probe of a basic. The probe is queued. */
-size_t cf_probe_add(struct cf_scheduler *sched, size_t basic, struct cf_mode mode);
-/* Turns a probe into a finding, unless an earlier finding has the same id. Returns the finding with that id. */
-size_t cf_finding_add(struct cf_scheduler *sched, size_t probe, enum cf_task_role role);
+/* Adds a unit for the item, and returns its index. That may move all units. Without memory, it stops the run and
+ * returns CF_NO_UNIT. */
+size_t cf_unit_add(struct cf_scheduler *sched, size_t item, enum cf_unit_role role);
+/* Like cf_unit_add(), for a recheck of a basic. The recheck is queued. */
+size_t cf_recheck_add(struct cf_scheduler *sched, size_t basic, struct cf_mode mode);
+/* Turns a recheck into a finding, unless an earlier finding has the same id. Returns the finding with that id. */
+size_t cf_finding_add(struct cf_scheduler *sched, size_t recheck, enum cf_unit_role role);
 /* Queues an action that must be carried out before any other. */
 void cf_action_enqueue(struct cf_scheduler *sched, struct cf_sched_action action);
 
 /* Whether the broker has a failure and no sign of overload, so that a slow attempt is taken to have stalled. */
 bool cf_is_faulty_not_slow(const struct cf_scheduler *sched);
 
-/* Queues the task for another attempt. */
-void cf_task_queue(struct cf_task *task, enum cf_purpose purpose);
-/* Whether the task needs a repeat, by cf_next() on its results. It must have a result. */
-struct cf_decision cf_task_decision(const struct cf_scheduler *sched, const struct cf_task *task);
-/* Whether the task has failed and then passed a retry. Its first attempt decides in that case. */
-bool cf_task_is_flaky(const struct cf_scheduler *sched, const struct cf_task *task);
-/* Whether the attempts of two tasks may overlap. */
-bool cf_tasks_fit(const struct cf_task *a, const struct cf_task *b);
+/* Queues the unit for another attempt. */
+void cf_unit_queue(struct cf_unit *unit, enum cf_purpose purpose);
+/* Whether the unit needs a repeat, by cf_next() on its results. It must have a result. */
+struct cf_decision cf_unit_decision(const struct cf_scheduler *sched, const struct cf_unit *unit);
+/* Whether the unit has failed and then passed a retry. Its first attempt decides in that case. */
+bool cf_unit_is_flaky(const struct cf_scheduler *sched, const struct cf_unit *unit);
+/* Whether the attempts of two units may overlap. */
+bool cf_units_fit(const struct cf_unit *a, const struct cf_unit *b);
 
 #endif

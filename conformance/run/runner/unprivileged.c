@@ -11,7 +11,7 @@
 
 #define ALLOW_EVERYONE "allow.everyone.if.no.acl.found"
 
-enum { PROBES = 3 };
+enum { RESOURCE_TYPES = 3 };
 
 /* Takes the body. Any other error than a denial, such as NOT_COORDINATOR, comes after the broker's check. */
 static bool is_served(struct cf_link *link, const char *api, json_t *body)
@@ -24,7 +24,7 @@ static bool is_served(struct cf_link *link, const char *api, json_t *body)
 	return served;
 }
 
-/* One probe for each resource type, so that neither a bug in one API nor an ACL on "*" decides. */
+/* One request for each resource type, so that neither a bug in one API nor an ACL on "*" decides. */
 static int count_served(const struct cf_session *session)
 {
 	struct cf_link link = cf_target_broker(session->target);
@@ -109,10 +109,10 @@ static void verify_grantee(struct cf_undo *undo, int served, struct kt_err *err)
 	const struct cf_profile *profile = undo->session->target->profile;
 	struct kt_err obstacle = {0};
 
-	if (served == PROBES)
+	if (served == RESOURCE_TYPES)
 		kt_fail(&obstacle, KT_EPEER, "the broker serves that login without an ACL");
 	else if (grant_describe(undo, profile->grantee, &obstacle) == 0 &&
-		 !await_served(undo->session, served + 1, PROBES))
+		 !await_served(undo->session, served + 1, RESOURCE_TYPES))
 		kt_fail(err, KT_EPEER,
 			"an ACL for %s has no effect on the login of --unprivileged-config; give its "
 			"principal with --unprivileged-principal, unless the broker ignores ACLs",

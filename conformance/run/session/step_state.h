@@ -29,7 +29,7 @@ struct cf_send_options {
 
 /* The connections that a step's requests have taken. */
 struct cf_step_routing {
-	struct cf_link *used;		  /* the last one, which is probed after the step; or NULL */
+	struct cf_link *used;		  /* the last one, which is pinged after the step; or NULL */
 	struct cf_link *struck;		  /* on which a request got a retriable error, or NULL */
 	int lookup_error;		  /* of the last FindCoordinator, or 0 */
 	bool misroute;			  /* the next request to a leader or coordinator must go to another broker */

@@ -242,7 +242,7 @@ static void check_configs(struct check *check, json_t *body)
 	}
 }
 
-/* Client ids stand in for an entity of an unknown type, or an empty one. */
+/* Client ids replace an entity of an unknown type, or an empty one. */
 static void check_quotas(struct check *check, json_t *body)
 {
 	json_t *types = cf_collect(body, "entries.entity.entityType");

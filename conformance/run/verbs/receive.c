@@ -40,7 +40,7 @@ static int verb_receive(struct cf_session *session, json_t *args, struct cf_outc
 	memmove(oldest, oldest + 1, (size_t)(end - oldest - 1) * sizeof *oldest);
 	session->npending--;
 	session->current->routing.used = link;
-	/* A probe of the connection would discard the responses that are still to come. */
+	/* A ping on the connection would discard the responses that are still to come. */
 	for (size_t i = 0; i < session->npending; i++)
 		if (session->pending[i].request.link == link)
 			out->fate = CF_NO_CONNECTION;

@@ -11,7 +11,7 @@ enum { TIMEOUT_MS = 5000, PATIENCE_MS = 30000, AGED_MS = 3000, NEWEST = 3 };
 enum { MAX_BREAKS = 256, ORDERS_PER_CASE = 400, SLOW_ONE_IN = 8, SHAPES = 2 * KC_API_KEYS * (NEWEST + 1) + 1 };
 
 struct attempt {
-	size_t task, item;
+	size_t unit, item;
 	struct cf_mode mode;
 	int position;	   /* of the request: 0 creates the topic, and the one after the steps deletes it */
 	bool is_in_flight; /* and result.stuck describes it */
@@ -212,7 +212,7 @@ static void finish_steps(struct simulator *sim, struct attempt *attempt)
 {
 	struct sim_row *row = &sim->result.rows[attempt->item];
 
-	if (attempt->task == attempt->item && row->attempts <= sim->script->cases[attempt->item].wrong_data_until) {
+	if (attempt->unit == attempt->item && row->attempts <= sim->script->cases[attempt->item].wrong_data_until) {
 		attempt->result.attempt = (struct cf_attempt){.verdict = CF_FAIL, .kind = CF_KIND_LOST, .step = 1};
 		row->has_shown_wrong_data = true;
 	}
@@ -239,7 +239,7 @@ static void complete_ending(const struct simulator *sim, struct attempt *attempt
 		result->stuck = (struct cf_failed_request){0};
 	if (result->has_own_symptom)
 		result->api = -1;
-	result->like_basic = CF_NO_TASK;
+	result->like_basic = CF_NO_UNIT;
 	result->stops_clients = is_basic && result->weighed == CF_FAIL;
 	result->has_broken_set_up = is_basic && cf_is_in_set_up(result) && result->stuck.outcome;
 }
@@ -248,10 +248,10 @@ static void note(struct simulator *sim, struct cf_sched_event event)
 {
 	event.at = sim->now;
 	if (sim->script->is_traced && event.result)
-		printf("%7lld ms: task %zu ends: %s %s\n", (long long)event.at, event.action.task,
+		printf("%7lld ms: unit %zu ends: %s %s\n", (long long)event.at, event.action.unit,
 		       cf_verdict_word(event.result->weighed), cf_obstacles[event.result->attempt.obstacle].code);
 	else if (sim->script->is_traced)
-		printf("%7lld ms: task %zu: event %d, command %d, aim %d\n", (long long)event.at, event.action.task,
+		printf("%7lld ms: unit %zu: event %d, command %d, aim %d\n", (long long)event.at, event.action.unit,
 		       event.type, event.action.command, event.action.mode.purpose);
 	cf_scheduler_handle(&sim->sched, &event);
 }
@@ -267,7 +267,7 @@ static bool advance(struct simulator *sim, struct attempt **link)
 		if (!attempt->is_over && attempt->position == 1 && attempt->mode.is_ahead) {
 			attempt->is_at_gate = true;
 			attempt->due_at = INT64_MAX;
-			note(sim, (struct cf_sched_event){.type = CF_GATE_REACHED, .action.task = attempt->task});
+			note(sim, (struct cf_sched_event){.type = CF_GATE_REACHED, .action.unit = attempt->unit});
 			return true;
 		}
 		if (!attempt->is_over && attempt->position > cas->steps)
@@ -282,7 +282,7 @@ static bool advance(struct simulator *sim, struct attempt **link)
 	attempt->next = sim->ended;
 	sim->ended = attempt;
 	note(sim, (struct cf_sched_event){
-			  .type = CF_ATTEMPT_ENDED, .action.task = attempt->task, .result = &attempt->result});
+			  .type = CF_ATTEMPT_ENDED, .action.unit = attempt->unit, .result = &attempt->result});
 	return true;
 }
 
@@ -310,7 +310,7 @@ static void await_fact(struct simulator *sim, int64_t until)
 
 static bool is_alone(const struct simulator *sim, const struct attempt *attempt)
 {
-	return attempt->task == attempt->item && sim->script->infos[attempt->item].is_alone;
+	return attempt->unit == attempt->item && sim->script->infos[attempt->item].is_alone;
 }
 
 static bool may_overlap(const struct simulator *sim, const struct attempt *a, const struct attempt *b)
@@ -328,8 +328,8 @@ static void start_attempt(struct simulator *sim, const struct cf_sched_action *a
 
 	if (!attempt)
 		abort();
-	*attempt = (struct attempt){.task = action->task,
-				    .item = sim->sched.tasks[action->task].item,
+	*attempt = (struct attempt){.unit = action->unit,
+				    .item = sim->sched.units[action->unit].item,
 				    .mode = action->mode,
 				    .began_at = sim->now,
 				    .due_at = sim->now + action->pause_ms,
@@ -337,7 +337,7 @@ static void start_attempt(struct simulator *sim, const struct cf_sched_action *a
 	for (const struct attempt *other = sim->live; other; other = other->next)
 		if (!other->is_at_gate && !may_overlap(sim, attempt, other))
 			sim->result.violation = "an attempt that must run alone does not";
-	sim->result.rows[attempt->item].attempts += attempt->task == attempt->item;
+	sim->result.rows[attempt->item].attempts += attempt->unit == attempt->item;
 	sim->live = attempt;
 }
 
@@ -345,7 +345,7 @@ static void leave_gate(struct simulator *sim, const struct cf_sched_action *acti
 {
 	struct attempt *attempt = sim->live;
 
-	while (attempt && (attempt->task != action->task || !attempt->is_at_gate))
+	while (attempt && (attempt->unit != action->unit || !attempt->is_at_gate))
 		attempt = attempt->next;
 	if (!attempt) {
 		sim->result.violation = "no attempt is at that gate";
@@ -370,16 +370,16 @@ static void add_breaks(struct simulator *sim, const struct cf_sched_action *acti
 	}
 }
 
-static void report(struct simulator *sim, size_t task)
+static void report(struct simulator *sim, size_t unit)
 {
-	struct cf_conclusion conclusion = cf_conclude(&sim->sched, task);
+	struct cf_conclusion conclusion = cf_conclude(&sim->sched, unit);
 
 	sim->result.failures += conclusion.verdict == CF_FAIL;
-	if (task >= sim->script->ncases)
+	if (unit >= sim->script->ncases)
 		return;
-	sim->result.rows[task].times_reported++;
-	sim->result.rows[task].reported_at = sim->now;
-	sim->result.rows[task].conclusion = conclusion;
+	sim->result.rows[unit].times_reported++;
+	sim->result.rows[unit].reported_at = sim->now;
+	sim->result.rows[unit].conclusion = conclusion;
 }
 
 static bool carry_out(struct simulator *sim, const struct cf_sched_action *action)
@@ -393,7 +393,7 @@ static bool carry_out(struct simulator *sim, const struct cf_sched_action *actio
 		leave_gate(sim, action);
 		return true;
 	case CF_DO_REPORT:
-		report(sim, action->task);
+		report(sim, action->unit);
 		return true;
 	case CF_DO_PING:
 		return !sim->is_down;

@@ -11,7 +11,7 @@
 #define ENDING(as, what, by, ...)                                                             \
 	{                                                                                     \
 		.attempt = {CF_##as, CF_KIND_##what, CF_##by, .step = 1}, .weighed = CF_##as, \
-		.like_basic = CF_NO_TASK, __VA_ARGS__                                         \
+		.like_basic = CF_NO_UNIT, __VA_ARGS__                                         \
 	}
 
 /* Only the attempts that are weighed have rows. */
@@ -42,12 +42,12 @@ static const struct cf_attempt_result like_basic = {
 #define STRUCK(at, firm)                                                                                       \
 	{                                                                                                      \
 		.attempt = {CF_FAIL, CF_KIND_REJECTED, CF_OBSTACLE_RETRIABLE, .step = at}, .weighed = CF_FAIL, \
-		.confirmed_kind = CF_KIND_##firm, .like_basic = CF_NO_TASK                                     \
+		.confirmed_kind = CF_KIND_##firm, .like_basic = CF_NO_UNIT                                     \
 	}
 static const struct cf_attempt_result struck[] = {STRUCK(1, NONE), STRUCK(2, NONE), STRUCK(3, NONE),
 						  STRUCK(3, WRONG_VALUE)};
 
-enum { BASIC, CASE, TASKS };
+enum { BASIC, CASE, UNITS };
 
 static const struct scenario {
 	enum cf_verdict_rule rule;
@@ -92,7 +92,7 @@ enum { SCENARIOS = sizeof scenarios / sizeof *scenarios };
 /* A failure without differences is known to any baseline, and so is the basic's. */
 static struct cf_conclusion conclude(struct scenario scenario)
 {
-	const struct cf_case_info infos[TASKS] = {[BASIC] = {.id = "basic"},
+	const struct cf_case_info infos[UNITS] = {[BASIC] = {.id = "basic"},
 						  [CASE] = {.id = "case",
 							    .can_repeat = true,
 							    .may_fail = scenario.may_fail,
@@ -105,19 +105,19 @@ static struct cf_conclusion conclude(struct scenario scenario)
 					       .baseline = &(struct cf_baseline){.runs = 1}};
 	struct cf_scheduler sched;
 
-	assert_true(cf_scheduler_init(&sched, &config, infos, TASKS));
-	struct cf_task *basic = &sched.tasks[BASIC], *task = &sched.tasks[CASE];
+	assert_true(cf_scheduler_init(&sched, &config, infos, UNITS));
+	struct cf_unit *basic = &sched.units[BASIC], *unit = &sched.units[CASE];
 
 	basic->last = basic->results[basic->count++] = &failed;
 	for (const struct cf_attempt_result *const *result = scenario.results; *result; result++) {
-		task->last = task->crash = task->results[task->count++] = *result;
+		unit->last = unit->crash = unit->results[unit->count++] = *result;
 		if (cf_shows_wrong_data(&(*result)->attempt))
-			task->wrong_data = *result;
+			unit->wrong_data = *result;
 	}
-	task->count -= scenario.is_void;
-	task->blame = scenario.blame;
-	task->block_reason = scenario.block_reason;
-	task->depends_on = scenario.rests_on_basic ? BASIC : CF_NO_TASK;
+	unit->count -= scenario.is_void;
+	unit->blame = scenario.blame;
+	unit->block_reason = scenario.block_reason;
+	unit->depends_on = scenario.rests_on_basic ? BASIC : CF_NO_UNIT;
 	struct cf_conclusion conclusion = cf_conclude(&sched, CASE);
 
 	cf_scheduler_fini(&sched);
@@ -132,7 +132,7 @@ static void test_each_scenario_gets_its_rule(void **state)
 
 		assert_string_equal(cf_verdict_rules[conclusion.rule].name, cf_verdict_rules[scenario->rule].name);
 		assert_string_equal(cf_verdict_word(conclusion.verdict), cf_verdict_word(scenario->verdict));
-		assert_int_equal(conclusion.depends_on, scenario->names_basic ? BASIC : CF_NO_TASK);
+		assert_int_equal(conclusion.depends_on, scenario->names_basic ? BASIC : CF_NO_UNIT);
 	}
 }
 

@@ -447,7 +447,7 @@ static void test_waiting_cases_do_not_hold_up_the_first_table(void **state)
 	for_each_seed(RUNS / 200, run_half_silent_broker);
 }
 
-static void run_tasks_on_any_broker(uint64_t seed)
+static void run_units_on_any_broker(uint64_t seed)
 {
 	draw_suite_with_tasks(seed);
 	for (int i = seed % 5 == 0 ? 0 : 1 + below(SIM_MAX_FAULTS); i > 0; i--)
@@ -468,7 +468,7 @@ static void run_tasks_on_any_broker(uint64_t seed)
 static void test_runs_with_further_tasks_end_with_fair_verdicts(void **state)
 {
 	(void)state;
-	for_each_seed(RUNS / 50, run_tasks_on_any_broker);
+	for_each_seed(RUNS / 50, run_units_on_any_broker);
 }
 
 static void test_causes_without_an_api_have_their_own_budgets(void **state)

@@ -1,4 +1,4 @@
-#include "conformance/report/stand_in.h"
+#include "conformance/report/absent_clients.h"
 
 #include "conformance/base/clients.h"
 #include "conformance/base/protocol.h"
@@ -49,8 +49,8 @@ static struct cf_names stopped_clients(const struct cf_row *row, const struct cf
 	return (struct cf_names){0};
 }
 
-bool cf_stand_in_clients(const struct cf_row *row, const struct cf_coverage *coverage, const struct cf_result *result,
-			 struct cf_names *clients)
+bool cf_absent_clients_stopped(const struct cf_row *row, const struct cf_coverage *coverage,
+			       const struct cf_result *result, struct cf_names *clients)
 {
 	*clients = stopped_clients(row, result);
 	if (cf_kind_is_gap(row->own.kind) && (clients->n == 0 || row->own.kind == CF_KIND_MISSING_FEATURE))
