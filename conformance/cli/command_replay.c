@@ -537,7 +537,8 @@ static int replay_named(struct cf_setup *setup, const char *name)
 	if (err.code || cf_reading_resolve(&given.reading, &err) || cf_filter_resolve(&given.filter, &err))
 		return complain("", &err, KT_EXIT_USAGE);
 	if (cf_is_failure_folder(name))
-		return cf_load_cases_or_complain(&setup->suite, NULL, PROGRAM) ? KT_EXIT_USAGE : replay_failure(setup, name);
+		return cf_load_cases_or_complain(&setup->suite, NULL, PROGRAM) ? KT_EXIT_USAGE
+									       : replay_failure(setup, name);
 	if (kw_is_dir(name) && kw_dir_each_segment(name, NULL, NULL, &err))
 		return complain(name, &err, KT_EXIT_USAGE);
 	if (kw_is_dir(name))

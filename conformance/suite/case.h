@@ -124,7 +124,8 @@ struct cf_case_filter {
 };
 
 /* Finds the data directory and loads the register. cf_suite_fini() may be called whatever the outcome. */
-int cf_suite_open(struct cf_suite *suite, const struct cf_verb *const *verbs, const char *data_option, struct kt_err *err);
+int cf_suite_open(struct cf_suite *suite, const struct cf_verb *const *verbs, const char *data_option,
+		  struct kt_err *err);
 /* Loads all cases of an open suite; call it once. With a filter, a file none of whose cases it needs gives only their
  * outlines. Returns the first failure. */
 int cf_suite_load_cases(struct cf_suite *suite, const struct cf_case_filter *filter, cf_complain_fn *complain,

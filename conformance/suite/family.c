@@ -15,7 +15,7 @@ static const struct {
 	{"aged", CF_FAMILY_NEEDS_RETENTION},
 	{"authentication", CF_FAMILY_NO_MUTANTS}, /* no mutant concerns logins */
 	{"authorization", CF_FAMILY_NEEDS_AUTHORIZER},
-	{"client", CF_FAMILY_CLIENTS | CF_FAMILY_NO_MUTANTS}, /* their deadlines are too short for a real client */
+	{"client", CF_FAMILY_CLIENTS | CF_FAMILY_NO_MUTANTS}, /* mutants' deadlines are too short for them */
 	{"compaction", CF_FAMILY_AWAITS_TIMERS},
 	{"config", CF_FAMILY_UPGRADES},
 	{"configs", CF_FAMILY_CONFIGS},

@@ -285,7 +285,8 @@ static int make_cases(struct cf_incident *incident, struct kt_err *err)
 	return err->code;
 }
 
-int cf_incident_load(struct cf_incident *incident, const struct cf_verb *const *verbs, const char *file, struct kt_err *err)
+int cf_incident_load(struct cf_incident *incident, const struct cf_verb *const *verbs, const char *file,
+		     struct kt_err *err)
 {
 	memset(incident, 0, sizeof *incident);
 	incident->verbs = verbs;

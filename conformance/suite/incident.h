@@ -49,7 +49,8 @@ struct cf_incident {
 };
 
 /* cf_incident_fini() may be called whatever the outcome. */
-int cf_incident_load(struct cf_incident *incident, const struct cf_verb *const *verbs, const char *file, struct kt_err *err);
+int cf_incident_load(struct cf_incident *incident, const struct cf_verb *const *verbs, const char *file,
+		     struct kt_err *err);
 void cf_incident_fini(struct cf_incident *incident);
 
 #endif

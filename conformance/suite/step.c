@@ -311,7 +311,8 @@ static int read_step(struct cf_step *step, const struct cf_verb *const *verbs, s
 	return 0;
 }
 
-int cf_steps_add(struct cf_steps *steps, const struct cf_verb *const *verbs, struct kt_obj *obj, json_t *vars, bool drawn)
+int cf_steps_add(struct cf_steps *steps, const struct cf_verb *const *verbs, struct kt_obj *obj, json_t *vars,
+		 bool drawn)
 {
 	struct cf_step *step;
 

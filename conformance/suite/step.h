@@ -62,7 +62,8 @@ struct cf_steps {
 };
 
 /* Appends one step. vars may be NULL. */
-int cf_steps_add(struct cf_steps *steps, const struct cf_verb *const *verbs, struct kt_obj *obj, json_t *vars, bool drawn);
+int cf_steps_add(struct cf_steps *steps, const struct cf_verb *const *verbs, struct kt_obj *obj, json_t *vars,
+		 bool drawn);
 /* Reads all elements of arr. Blocks are unrolled (block.c). */
 int cf_steps_read(struct cf_steps *steps, const struct cf_verb *const *verbs, struct kt_arr *arr);
 void cf_steps_fini(struct cf_steps *steps);

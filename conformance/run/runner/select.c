@@ -374,7 +374,8 @@ int cf_select(const struct cf_suite *suite, const struct cf_profile *profile, co
 bool cf_case_lacks_permission(const struct cf_case *cas, const struct cf_target *target)
 {
 	return cf_storm_is_withheld(cas, target) ||
-	       (!target->cluster_wide && (cf_case_changes_cluster(cas) || cf_case_has(cas, CF_VERB_TRIES_SHARED_CONFIGS)));
+	       (!target->cluster_wide &&
+		(cf_case_changes_cluster(cas) || cf_case_has(cas, CF_VERB_TRIES_SHARED_CONFIGS)));
 }
 
 bool cf_items_lack_permission(const struct cf_items *items, const struct cf_target *target)
@@ -397,8 +398,9 @@ bool cf_case_needs_cluster(const struct cf_case *cas, const struct cf_target *ta
 {
 	bool bounces = cas->bounces[CF_BOUNCE_STOP] || cas->bounces[CF_BOUNCE_KILL];
 
-	return target->cluster_wide && (cf_case_footprint(cas) == CF_WHOLE_CLUSTER ||
-					cf_case_has(cas, CF_VERB_TRIES_SHARED_CONFIGS) || (bounces && !target->profile->launcher));
+	return target->cluster_wide &&
+	       (cf_case_footprint(cas) == CF_WHOLE_CLUSTER || cf_case_has(cas, CF_VERB_TRIES_SHARED_CONFIGS) ||
+		(bounces && !target->profile->launcher));
 }
 
 bool cf_items_need_cluster(const struct cf_items *items, const struct cf_target *target)

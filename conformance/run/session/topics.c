@@ -344,7 +344,8 @@ static bool misses_tested_broker(const struct cf_session *session)
 {
 	const struct cf_case *cas = session->instance->cas;
 
-	return !cf_target_assigns(session->target) && (cf_case_changes_cluster(cas) || cf_case_has(cas, CF_VERB_OBSERVES)) &&
+	return !cf_target_assigns(session->target) &&
+	       (cf_case_changes_cluster(cas) || cf_case_has(cas, CF_VERB_OBSERVES)) &&
 	       !tested_broker_leads_all(session);
 }
 

@@ -244,6 +244,8 @@ const struct cf_verb cf_observed_verb = {
 	.args = observed_args,
 	.with_run = verb_observed,
 	.flags = CF_VERB_NEEDS_EXPECT | CF_VERB_OBSERVES | CF_VERB_NEEDS_OBSERVER,
-	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT, "n first" CF_OBSERVATION_MEMBERS " last" CF_OBSERVATION_MEMBERS " lines" CF_OBSERVATION_MEMBERS, NULL}),
+	.subjects = CF_SUBJECTS({CF_OWN_SUBJECT,
+				 "n first" CF_OBSERVATION_MEMBERS " last" CF_OBSERVATION_MEMBERS
+				 " lines" CF_OBSERVATION_MEMBERS, NULL}),
 	.symptom = observed_symptom,
 };
