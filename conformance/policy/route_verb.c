@@ -8,6 +8,7 @@
 #include "conformance/base/config_messages.h"
 #include "conformance/policy/route.h"
 #include "conformance/run/session/validations.h"
+#include "conformance/suite/access.h"
 
 static const char *const form_texts[FORMS] = {"", "after another config", "in the second topic of the request",
 					      "in the oldest API version"};
@@ -40,10 +41,10 @@ static struct cf_sighting find_validation_obstacle(const struct cf_route *a)
 }
 
 /* Whether the target accepts the illegal value for a topic, but applies another one. */
-static bool overrides(struct cf_route probe)
+static bool overrides(struct cf_route trial)
 {
-	json_t *state = cf_route_effect(&probe, cf_route_alter, false);
-	bool is_overridden = !probe.error && !cf_route_breaks_rule(&probe, state);
+	json_t *state = cf_route_effect(&trial, cf_route_alter, false);
+	bool is_overridden = !trial.error && !cf_route_breaks_rule(&trial, state);
 
 	json_decref(state);
 	return is_overridden;
@@ -121,14 +122,14 @@ static void require_control(struct cf_route control, cf_route_fn *request)
 }
 
 /* An assignment cannot ask for the default replication factor, so that is read from the legal topic. */
-static int default_replicas(struct cf_route probe)
+static int default_replicas(struct cf_route trial)
 {
-	probe.rule = &(struct cf_rule){.kind = CF_RULE_REPLICAS};
-	json_t *state = cf_route_observe(&probe);
+	trial.rule = &(struct cf_rule){.kind = CF_RULE_REPLICAS};
+	json_t *state = cf_route_observe(&trial);
 	int count = cf_rule_count(cf_text(state, "value"));
 
 	if (!count)
-		kt_fail(probe.err, KT_EPEER, "Metadata lists no replicas for the topic %s", probe.resource);
+		kt_fail(trial.err, KT_EPEER, "Metadata lists no replicas for the topic %s", trial.resource);
 	json_decref(state);
 	return count;
 }
@@ -250,17 +251,17 @@ static void try_values(struct cf_route a, cf_route_fn *request)
 }
 
 /* Whether validateOnly applies nothing and shows which values are accepted. */
-static bool can_validate(struct cf_route probe)
+static bool can_validate(struct cf_route trial)
 {
 	struct cf_outcome out = {0};
 	struct kt_err err = {0};
 
-	probe.out = &out;
-	probe.err = &err;
-	bool is_overridden = overrides(probe);
+	trial.out = &out;
+	trial.err = &err;
+	bool is_overridden = overrides(trial);
 
 	cf_outcome_fini(&out);
-	return !is_overridden && !err.code && !find_validation_obstacle(&probe).obstacle;
+	return !is_overridden && !err.code && !find_validation_obstacle(&trial).obstacle;
 }
 
 static int run_route(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
@@ -320,5 +321,14 @@ static const struct cf_arg route_args[] = {
 	{0},
 };
 
-const struct cf_verb cf_route_verb = {"route", route_args, run_route, false, "tries to apply an illegal config value",
-				      true};
+const struct cf_verb cf_route_verb = {
+	.name = "route",
+	.help = "tries to apply an illegal config value",
+	.args = route_args,
+	.with_run = run_route,
+	.flags = CF_VERB_JUDGES_DENIALS,
+	.accesses = CF_ACCESSES({KW_API_CreateTopics, CF_TOPIC, "topic", "Create", true},
+				{KW_API_AlterConfigs, CF_TOPIC, "topic", "AlterConfigs", true},
+				{KW_API_CreatePartitions, CF_TOPIC, "topic", "Alter", true},
+				{KW_API_DeleteTopics, CF_TOPIC, "topic", "Delete", true}),
+};

@@ -13,6 +13,7 @@
 #include "conformance/run/runner/case_info.h"
 #include "conformance/run/runner/rows.h"
 #include "conformance/run/session/deletions.h"
+#include "conformance/run/session/verb_table.h"
 #include "conformance/run/verdict/differences.h"
 #include "conformance/run/verdict/stand_ins.h"
 #include "conformance/target/bounce.h"
@@ -61,7 +62,7 @@ static bool wants_retry(const struct cf_attempt_spec *spec, const struct cf_atte
 	const struct cf_item *item = item_of(spec);
 	const struct cf_attempt *attempt = &log->result.attempt;
 
-	return !spec->is_repeat && spec->mode.purpose != CF_PURPOSE_PROBE && !attempt->obstacle &&
+	return !spec->is_repeat && spec->mode.purpose != CF_PURPOSE_RECHECK && !attempt->obstacle &&
 	       !cf_shows_wrong_data(attempt) && !item->ages && !cf_instance_bounce(&item->instance) &&
 	       ((cf_row_fails_task(log->row) && strcmp(cf_text(log->row, "task"), CF_ORDINARY_TASK) == 0) ||
 		cf_baseline_wants_repeat(spec->runner->baseline, log->result.rows[CF_WHOLE]));
@@ -85,11 +86,11 @@ static void read_row(const struct cf_attempt_spec *spec, struct cf_attempt_log *
 	result->has_own_symptom = cf_row_client_report(row) != NULL;
 	result->has_client_failed = json_object_get(cf_row_client_report(row), "failure") != NULL;
 	result->wants_retry = wants_retry(spec, log);
-	result->like_basic = CF_NO_TASK;
+	result->like_basic = CF_NO_UNIT;
 	/* The restarting step compares the log before and after. What another step misses may never have been stored.
 	 */
 	result->loses_records = result->weighed == CF_FAIL && result->attempt.kind == CF_KIND_LOST &&
-				strcmp(cf_text(step, "verb"), "bounce") == 0 &&
+				cf_step_row_has(step, CF_VERB_BOUNCES) &&
 				cf_event_find(cf_text(log->row, "event")) == CF_EVENT_RESTART;
 }
 
@@ -119,8 +120,7 @@ static void read_basic(const struct cf_attempt_spec *spec, struct cf_attempt_log
 				    cf_obstacles[attempt->obstacle].verdict == CF_AS_FOUND &&
 				    !cf_is_topic_limit(outcome) && !cf_is_denial(outcome) &&
 				    outcome != KW_ERR_THROTTLING_QUOTA_EXCEEDED;
-	result->is_rule_rejection =
-		is_rejected && !spec->runner->target->steered && strcmp(instance->id, CF_SANITY_CASE) == 0;
+	result->is_rule_rejection = is_rejected && !spec->runner->target->steered && cf_is_opening_case(instance->id);
 }
 
 /* ---- what the trail shows ---- */
@@ -180,8 +180,8 @@ static void read_trail(const struct cf_target *target, const struct cf_trail *tr
 	result->was_api_served = cf_was_served(target->limits, stuck.api, -1);
 	result->was_version_served = cf_was_served(target->limits, stuck.api, stuck.version);
 	result->was_shape_survived = cf_has_survived(target->limits, stuck.shape);
-	result->has_waited =
-		trail->timed_out || trail->retry_ms >= LONG_RETRY_MS || result->attempt.kind == CF_KIND_CONSUMER_STALLS;
+	result->has_waited = trail->has_waited || trail->retry_ms >= LONG_RETRY_MS ||
+			     result->attempt.kind == CF_KIND_CONSUMER_STALLS;
 	result->was_slow = trail->was_slow;
 	result->has_quota = target->limits->has_quota;
 	log->topic_error = trail->topic_error;
@@ -324,7 +324,7 @@ void cf_attempt_make(const struct cf_attempt_spec *spec, struct cf_attempt_log *
 	bool follows_failure = wants_no_other_topics(spec) && !cf_deletions_flush(runner->target);
 
 	begin_trail(spec, &trail);
-	if (is_basic && spec->mode.purpose == CF_PURPOSE_RESULT && strcmp(item->instance.id, CF_SANITY_CASE) == 0)
+	if (is_basic && spec->mode.purpose == CF_PURPOSE_RESULT && cf_is_opening_case(item->instance.id))
 		learn_versions(spec, &trail, log);
 	else
 		run_case(spec, 0, &trail, log);
