@@ -133,11 +133,11 @@ static void put_ms(const struct kh_hist *hist, int64_t ns, FILE *out)
 		fprintf(out, "%10s", "-");
 }
 
-static void report_latencies(const struct lg_meter *meter, const char *head, FILE *out)
+void lg_report_latencies(const struct lg_meter *meter, FILE *out)
 {
 	static const double percentiles[] = {50, 90, 99, 99.9};
 
-	fprintf(out, "  %-16s%10s%10s%10s%10s%10s\n", head, "p50", "p90", "p99", "p99.9", "max");
+	fprintf(out, "  %-16s%10s%10s%10s%10s%10s\n", "ms", "p50", "p90", "p99", "p99.9", "max");
 	for (int i = 0; i < LG_NLATENCIES; i++) {
 		const struct kh_hist *hist = &meter->total[i];
 
@@ -147,11 +147,6 @@ static void report_latencies(const struct lg_meter *meter, const char *head, FIL
 		put_ms(hist, kh_max(hist), out);
 		fputc('\n', out);
 	}
-}
-
-void lg_report_latencies(const struct lg_meter *meter, FILE *out)
-{
-	report_latencies(meter, "ms", out);
 }
 
 static void report_outcomes(const struct lg_load *load, FILE *out)
@@ -244,7 +239,9 @@ static void report_phase(const struct lg_run *run, int i, const json_t *result, 
 		return;
 	}
 	report_counts(&phase->load, out);
-	report_latencies(&phase->load.meter, phase->load.phase->workload ? "all APIs, ms" : "ms", out);
+	if (phase->load.phase->workload)
+		fprintf(out, "\n  All APIs, without Fetch requests that wait\n");
+	lg_report_latencies(&phase->load.meter, out);
 	lg_workload_print(json, out);
 	report_outcomes(&phase->load, out);
 	report_view(phase, out);

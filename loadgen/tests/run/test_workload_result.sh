@@ -23,7 +23,7 @@ holds "$dir/one/result.json" '.phases[0] | (.timeline | map(.responses) | add) =
 	(.timeline | map(.failures) | add) == (.answers | map(.operations) | add) and all(.timeline[]; has("lag"))'
 check "the page has the terminal's report" grep -q 'failed  *1  *Produce requests' "$dir/one/report.html"
 shows 'the failure, the workload and its rate' "$dir/one" \
-	'Failed requests of phase produce: 1 Produce.*small.* at a requested 200 requests/s.*<td class="text">Produce</td>'
+	'Failed requests of phase produce: 1 Produce.*small.* at a requested 200 requests/s.*>Produce</td>'
 
 rules
 if thorough; then
@@ -37,7 +37,8 @@ fi
 # worker INDEX FILTER: the load's result as that of a worker, with known figures. The filter changes its workload.
 worker() {
 	jq -c --argjson index "$1" '.worker = {index: $index, count: 2} | .doubt = "" | .phases[0] |= (
-		.timeline[0].lag = 3 + $index | .perSecond.askedFrom += $index | .workload |= (.apis.Produce as $hist | . + {
+		.timeline[0].lag = 3 + $index | .perSecond.askedFrom += $index |
+		.workload |= (.apis.Produce as $hist | . + {
 			clients: (1 + $index), file: {clients: 3, topics: 2, partitions: 4, groups: 2}, missed: [],
 			lostWithLeader: 0,
 			producers: [{name: "producers[0]", clients: 1, acks: "1", asked: 10, reached: 9,
@@ -83,9 +84,9 @@ equal 'only a page is written' "$(ls "$dir/both")" report.html
 shows 'both results' "$dir/both" 'Loads side by side.*<td class="text">B</td>.*p99 response time of all APIs'
 
 jq '.violations = 1 | .exit = 1 | .headline = "FAILED: 1 violation"' "$dir/one/result.json" >"$dir/failed.json"
-expect 0 'a failed load is no verdict of the report' "$build/loadgen" report "$dir/one" "$dir/failed.json" -o "$dir/both"
+expect 0 'a failed load is no verdict' "$build/loadgen" report "$dir/one" "$dir/failed.json" -o "$dir/both"
 says 'FAILED: 1 violation'
-expect 0 'results of earlier releases' "$build/loadgen" report fixtures/compat/*/workers/worker-0 "$dir/one" -o "$dir/old"
+expect 0 'earlier releases' "$build/loadgen" report fixtures/compat/*/workers/worker-0 "$dir/one" -o "$dir/old"
 says '^produce +B +10 '
 shows 'earlier releases' "$dir/old" 'Response time of writes by percentile'
 expect 2 'the result of another command' "$build/loadgen" report "$dir/one" fixtures/compat/v1/result.json
