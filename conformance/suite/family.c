@@ -44,7 +44,7 @@ unsigned cf_family_flags_of(const char *id, const char *requirement)
 {
 	unsigned own = cf_family_flags(id), tested = requirement ? cf_family_flags(requirement) : own;
 
-	return (own | tested) & CF_FAMILY_ROLES ? own : tested;
+	return (own | tested) & CF_FAMILY_ROLES ? own : own | tested;
 }
 
 bool cf_is_opening_case(const char *id)

@@ -9,7 +9,7 @@
 #include "loadgen/client/sender_internal.h"
 #include "loadgen/workload/clock.h"
 
-enum { EVENTS = 256 };
+enum { EVENTS = 256, ROUNDS_BEFORE_REVIEW = 128 };
 
 #define REVIEW_INTERVAL (50 * LG_MS)
 
@@ -77,27 +77,36 @@ static int await_events(struct lg_loop *loop, struct epoll_event *events, int64_
 	return epoll_wait(loop->epoll, events, EVENTS, waits ? -1 : 0);
 }
 
-/* The review follows the reading, because a caller may have been away for longer than a timeout. */
-void lg_sender_poll(struct lg_sender *sender, int64_t until)
+/* Returns whether there may be more. */
+static bool handle_events(struct lg_loop *loop, int64_t until)
 {
-	struct lg_loop *loop = sender->loop;
 	struct epoll_event events[EVENTS];
-	int64_t now = lg_now();
-	bool reviews = now >= loop->review_at;
-	int n;
+	int n = await_events(loop, events, until);
 
-	for (sender = loop->senders; sender; sender = sender->next) {
-		int64_t next = lg_sender_attend(sender, now);
-
-		until = MIN(until, next);
-	}
-	n = await_events(loop, events, MIN(until, loop->review_at));
 	for (int i = 0; i < n; i++) {
 		struct lg_link *link = events[i].data.ptr;
 
 		if (link)
 			lg_sender_handle(link->lane->peer->pool->sender, link, events[i].events);
 	}
+	return n == EVENTS;
+}
+
+/* The review follows the reading, because a caller may have been away for longer than a timeout. */
+void lg_sender_poll(struct lg_sender *sender, int64_t until)
+{
+	struct lg_loop *loop = sender->loop;
+	int64_t now = lg_now();
+	bool reviews = now >= loop->review_at;
+
+	for (sender = loop->senders; sender; sender = sender->next) {
+		int64_t next = lg_sender_attend(sender, now);
+
+		until = MIN(until, next);
+	}
+	for (int round = 1;
+	     handle_events(loop, MIN(until, loop->review_at)) && reviews && round < ROUNDS_BEFORE_REVIEW;)
+		round++;
 	if (reviews)
 		loop->review_at = now + REVIEW_INTERVAL;
 	for (sender = loop->senders; sender; sender = sender->next) {

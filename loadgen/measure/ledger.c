@@ -289,6 +289,7 @@ static bool is_missing(unsigned entry)
 void lg_ledger_explain(struct lg_ledger *ledger, int32_t partition, lg_absence_fn *explain, void *arg)
 {
 	struct page *page = lock_page(ledger, partition);
+	bool has_unreplicated = false;
 
 	for (int64_t i = 0; i < page->n; i++) {
 		enum lg_absence absence;
@@ -299,13 +300,17 @@ void lg_ledger_explain(struct lg_ledger *ledger, int32_t partition, lg_absence_f
 		page->expired += absence == LG_EXPIRED;
 		page->compacted += absence == LG_COMPACTED;
 		page->lost_with_leader += absence == LG_LOST_WITH_LEADER;
+		if (lg_ledger_may_be_unreplicated(ledger, partition, i)) {
+			page->entries[i] |= UNREPLICATED;
+			has_unreplicated = true;
+		}
 		if (absence != LG_LOST)
-			page->entries[i] |= ACCOUNTED | (absence == LG_LOST_WITH_LEADER ? UNREPLICATED : 0);
+			page->entries[i] |= ACCOUNTED;
 		else
 			lg_page_note(page, LG_FINDING(lost),
 				     (struct lg_sighting){.pass = LG_FINAL, .sequence = i, .is_absence = true});
 	}
-	if (page->lost_with_leader > 0)
+	if (has_unreplicated)
 		lg_page_forget_unreplicated(page);
 	pthread_mutex_unlock(&page->lock);
 }

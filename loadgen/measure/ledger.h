@@ -162,8 +162,7 @@ const struct lg_extents *lg_ledger_extents(const struct lg_ledger *ledger, int32
 enum lg_absence { LG_LOST, LG_EXPIRED, LG_COMPACTED, LG_LOST_WITH_LEADER };
 /* extent is NULL if no offset was acknowledged for the record. */
 typedef enum lg_absence lg_absence_fn(void *arg, int64_t sequence, const struct lg_extent *extent);
-/* After the final read: asks, in sequence order, why each record that should be in the log is missing. One that was lost
- * with its leader loses its acknowledged offset too. */
+/* After the final read: asks, in sequence order, why each record that should be in the log is missing. One that may be unreplicated loses its acknowledged offset too. */
 void lg_ledger_explain(struct lg_ledger *ledger, int32_t partition, lg_absence_fn *explain, void *arg);
 
 /* Visits the acknowledged offset of each aborted record that a consumer received. */
@@ -174,7 +173,7 @@ void lg_ledger_each_aborted_visible(struct lg_ledger *ledger,
 
 /* Before the first record, instead of lg_ledger_expect(). It takes a second byte per record. The order of a partition's
  * records is then left to lg_ledger_note_reordered(). */
-void lg_ledger_expect_groups(struct lg_ledger *ledger);
+void lg_ledger_expect_groups(struct lg_ledger *ledger, uint64_t writers_with_acks_1);
 /* Like lg_ledger_open(), for a class of producers with a number below 64. */
 int64_t lg_ledger_open_as(struct lg_ledger *ledger, int32_t partition, int32_t n, int writer, bool is_transactional);
 void lg_ledger_note_reordered(struct lg_ledger *ledger, int32_t partition, int64_t sequence, int64_t offset);
@@ -189,7 +188,7 @@ bool lg_ledger_skip(struct lg_ledger *ledger, int32_t partition, int64_t from, i
 /* Call it for each record, in the order of the offsets. `sequence` is -1 for one of another worker. */
 void lg_ledger_check_skips(struct lg_ledger *ledger, int32_t partition, int64_t sequence, int64_t offset);
 int lg_ledger_writer(const struct lg_ledger *ledger, int32_t partition, int64_t sequence);
-/* Whether the leader has changed since the record was sent, and no consumer has received it. */
+/* Whether the record had acks=1, the leader has changed since it was sent, and no consumer has received it. */
 bool lg_ledger_may_be_unreplicated(const struct lg_ledger *ledger, int32_t partition, int64_t sequence);
 
 /* The comparison so far. Without a complete final read (with_readings false) nothing counts as lost. */

@@ -8,8 +8,9 @@
 
 /* ---- producers ---- */
 
-void lg_ledger_expect_groups(struct lg_ledger *ledger)
+void lg_ledger_expect_groups(struct lg_ledger *ledger, uint64_t writers_with_acks_1)
 {
+	ledger->writers_with_acks_1 = writers_with_acks_1;
 	ledger->has_marks = true;
 	for (int32_t p = 0; p < ledger->npartitions; p++)
 		ledger->pages[p].has_groups = true;
@@ -58,7 +59,8 @@ bool lg_ledger_may_be_unreplicated(const struct lg_ledger *ledger, int32_t parti
 {
 	const struct page *page = &ledger->pages[partition];
 
-	return sequence < page->before_new_leader && !(page->entries[sequence] & SEEN(LG_LIVE));
+	return sequence < page->before_new_leader && !(page->entries[sequence] & SEEN(LG_LIVE)) &&
+	       ledger->writers_with_acks_1 >> lg_ledger_writer(ledger, partition, sequence) & 1;
 }
 
 void lg_page_forget_unreplicated(struct page *page)

@@ -11,7 +11,7 @@
 #define SEEN(pass) (8u << (pass))
 #define IN_PLACE 32u	  /* the final read found it at its acknowledged offset, or it has none */
 #define ACCOUNTED 64u	  /* missing, but counted as corrupt, expired or compacted */
-#define UNREPLICATED 128u /* and in this case as lost with its leader */
+#define UNREPLICATED 128u /* missing, and its leader may have been the only one to have it */
 
 /* The bits of a mark, the second byte that a record has with transactions or random readers. */
 #define UNCOMMITTED 1u /* its transaction is open, and no commit has been sent */
@@ -61,6 +61,7 @@ struct lg_ledger {
 	int32_t npartitions;
 	struct page *pages;
 	uint32_t in_doubt;
+	uint64_t writers_with_acks_1; /* a bit for each */
 	bool has_marks, is_transactional;
 };
 
@@ -100,7 +101,7 @@ static inline bool is_in_place(const struct lg_extents *extents, int64_t sequenc
 }
 
 void lg_page_see(struct page *page, enum lg_pass which, int64_t sequence, int64_t offset);
-/* Removes the acknowledged offsets of the records that were lost with their leader. */
+/* Removes the acknowledged offsets of the records that are UNREPLICATED. */
 void lg_page_forget_unreplicated(struct page *page);
 /* Keeps the sighting if it is the page's first of this finding. */
 void lg_page_note(struct page *page, enum lg_finding finding, struct lg_sighting sighting);

@@ -28,7 +28,8 @@ struct verifier {
 	bool keeps_keys;
 	struct lg_key_offsets keys;
 	struct lg_load *load; /* whose missing records are being explained */
-	int64_t expired, superseded, lost_with_leader;
+	int64_t expired, superseded;
+	bool has_unreplicated;	  /* among the missing records */
 	int64_t youngest_expired; /* its age in ms */
 };
 
@@ -205,19 +206,6 @@ static int64_t age_of(const struct verifier *verifier, const struct lg_extent *e
 	return lg_wall() / LG_MS + 1000 - (extent ? extent->second * INT64_C(1000) - slowest : verifier->run->began_ms);
 }
 
-/* A workload's producer with acks=1 has no promise that the next leader has its record. */
-static bool is_lost_with_leader(const struct verifier *verifier, int64_t sequence)
-{
-	struct lg_load *load = verifier->load;
-	int writer = lg_ledger_writer(load->ledger, verifier->slot, sequence);
-
-	if (!load->phase->workload || load->phase->workload->producers[writer].acks != 1 ||
-	    !lg_ledger_may_be_unreplicated(load->ledger, verifier->slot, sequence))
-		return false;
-	load->writers[writer].lost_with_leader++;
-	return true;
-}
-
 static enum lg_absence explain(void *arg, int64_t sequence, const struct lg_extent *extent)
 {
 	struct verifier *verifier = arg;
@@ -230,7 +218,9 @@ static enum lg_absence explain(void *arg, int64_t sequence, const struct lg_exte
 		.offset = extent ? extent->offset + (sequence - extent->sequence) : LG_NO_OFFSET,
 		.second = extent ? extent->second : 0,
 	};
+	bool is_unreplicated = lg_ledger_may_be_unreplicated(verifier->load->ledger, verifier->slot, sequence);
 
+	verifier->has_unreplicated |= is_unreplicated;
 	if (may_compact(verifier) && age_of(verifier, extent) >= verifier->topic->cleanup.compaction_lag_ms &&
 	    is_superseded(verifier, sequence, lost.offset)) {
 		verifier->superseded++;
@@ -241,8 +231,9 @@ static enum lg_absence explain(void *arg, int64_t sequence, const struct lg_exte
 		verifier->youngest_expired = age_of(verifier, extent);
 		return LG_EXPIRED;
 	}
-	if (is_lost_with_leader(verifier, sequence)) {
-		verifier->lost_with_leader++;
+	if (is_unreplicated) {
+		verifier->load->writers[lg_ledger_writer(verifier->load->ledger, verifier->slot, sequence)]
+			.lost_with_leader++;
 		return LG_LOST_WITH_LEADER;
 	}
 	add_lost(verifier->run, &lost);
@@ -289,8 +280,8 @@ static void on_ended(void *arg)
 	while (log->complete && (verifier->load = next_load(verifier, verifier->load)))
 		lg_ledger_explain(verifier->load->ledger, verifier->slot, explain, verifier);
 	lg_key_offsets_fini(&verifier->keys);
-	/* The new leader has rightly given the offsets of those records to others. */
-	if (verifier->lost_with_leader > 0) {
+	/* A new leader that lacked records with acks=1 has rightly given their offsets to others. */
+	if (verifier->has_unreplicated) {
 		log->known_end = 0;
 		check_acks(verifier, &(struct lg_scan){0}, &(struct kt_err){0});
 	}

@@ -166,6 +166,7 @@ static int take_sync(struct lg_traffic *traffic, struct lg_exchange *exchange, c
 		return err->code;
 	member->state = LG_MEMBER;
 	member->has_joined = true;
+	member->must_read_offsets |= member->nassigned > 0 && member->group->class->reads;
 	member->beat_at = now;
 	lg_group_review(traffic, member->group, now);
 	return 0;

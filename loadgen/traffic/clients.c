@@ -14,7 +14,7 @@ struct layout {
 	struct lg_traffic *traffic;
 	struct lg_client *client; /* the next one */
 	struct lg_group *group;
-	struct dealer dealer;
+	struct dealer dealers[KW_WORKLOAD_CLASSES + 1];
 };
 
 static void *new_array(struct lg_traffic *traffic, int64_t n, size_t size)
@@ -26,11 +26,12 @@ static int32_t *deal(struct layout *layout, lg_topic_set pool, int n)
 {
 	struct lg_traffic *traffic = layout->traffic;
 	const struct lg_workload *workload = traffic->workload;
-	struct dealer *dealer = &layout->dealer;
+	struct dealer *dealer = layout->dealers;
 	int32_t *topics = new_array(traffic, n, sizeof *topics);
 
-	if (dealer->pool != pool)
-		*dealer = (struct dealer){.pool = pool};
+	while (dealer->pool && dealer->pool != pool)
+		dealer++;
+	dealer->pool = pool;
 	for (int i = 0; topics && i < n; dealer->next = (dealer->next + 1) % workload->totals.topics)
 		if (lg_pool_has(pool, (int)(traffic->topics[dealer->next].class - workload->topics)))
 			topics[i++] = dealer->next;
@@ -175,7 +176,7 @@ int lg_traffic_add_clients(struct lg_traffic *traffic, struct kt_err *err)
 	has_memory = !traffic->arena.failed;
 	for (int c = 0; c < workload->nproducers && has_memory; c++)
 		has_memory = add_producers(&layout, c);
-	layout.dealer.next = 0;
+	memset(layout.dealers, 0, sizeof layout.dealers);
 	for (int c = 0; c < workload->nconsumers && has_memory; c++)
 		has_memory = add_consumers(&layout, c);
 	return has_memory ? 0 : kt_fail(err, KT_ENOMEM, "out of memory for the workload's clients");

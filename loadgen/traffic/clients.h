@@ -119,9 +119,11 @@ struct lg_reading {
 	int32_t session_epoch;
 	int64_t progressed_at, stalled_since; /* the latter is 0 unless records are waiting for it */
 	int fruitless;			      /* responses since its last progress that withheld records */
+	int32_t withheld_by;		      /* the broker that sent them */
+	int64_t withheld_at;		      /* the first of them */
 
 	struct lg_offset_range committed; /* from the last acknowledged commit to the last one sent */
-	struct lg_offset_range in_doubt;  /* of failed commits, which may take effect at any later time */
+	struct lg_offset_range in_doubt;  /* of commits without a response, which may take effect at any later time */
 	int32_t committed_at;		  /* the broker that acknowledged the last one */
 	bool has_wrong_commit;
 };
@@ -153,6 +155,9 @@ struct lg_consumer {
 	bool must_beat;
 	bool must_resend, must_acknowledge; /* all members of a ConsumerGroupHeartbeat; its partitions */
 	bool must_read_offsets, is_reading_offsets;
+	int64_t read_offsets_at;
+	int wrong_reads;			  /* of its offsets, in a row */
+	struct lg_exchange_queue held_commits;	  /* until it has read its offsets */
 	int64_t retry_at, beat_at, beat_interval; /* beat_at is the time of the last heartbeat */
 
 	struct lg_reading **assigned; /* ordered by topic */
@@ -184,7 +189,8 @@ struct lg_group {
 	struct lg_reading *readings; /* by topic and partition */
 	int32_t *first_readings;     /* of each topic, and then their number */
 	bool is_settled;
-	int64_t joined_at; /* when a member last joined */
+	int32_t last_coordinator; /* that a lookup has found */
+	int64_t joined_at;	  /* when a member last joined */
 	struct lg_health commits, heartbeats;
 };
 

@@ -1,7 +1,8 @@
 /* Commits the offsets of a workload's members, and compares each OffsetFetch response with them.
  *
  * A group's positions only grow. So its offset must lie between the last commit that was acknowledged and the last one
- * that was sent, or be that of a failed commit, which may take effect at any later time. */
+ * that was sent, or be that of a commit without a response, which may take effect at any later time. Offsets are read
+ * after a rebalance, from a new coordinator, with the rare requests, and at the end. */
 #include <sys/param.h>
 
 #include "lib/client/retry.h"
@@ -10,20 +11,25 @@
 
 /* From these versions on, OffsetFetch can wait for transactions, has a list of groups, and names topics by ids. */
 enum { STABLE_SINCE = 7, GROUPS_SINCE = 8, TOPIC_IDS_SINCE = 10 };
+/* A former coordinator may not know yet that it is one. So a wrong offset from a broker that has not acknowledged the
+ * last commit counts only after so many reads, with a pause and a lookup between them. */
+enum { CONFIRMING_READS = 4 };
+
+#define CONFIRMATION_PAUSE (500 * LG_MS)
 
 /* ---- OffsetCommit ---- */
 
-void lg_commit_end(struct lg_reading *reading, int64_t offset, int32_t node)
+void lg_commit_acknowledge(struct lg_reading *reading, int64_t offset, int32_t node)
 {
-	struct lg_offset_range *doubt = &reading->in_doubt;
-
-	reading->committed.high = MAX(reading->committed.high, node < 0 ? -1 : offset);
-	if (node < 0) {
-		*doubt = (struct lg_offset_range){MIN(doubt->low, offset), MAX(doubt->high, offset)};
-		return;
-	}
 	reading->committed.low = offset;
 	reading->committed_at = node;
+}
+
+struct lg_exchange_queue *lg_commit_hold(const struct lg_exchange *exchange)
+{
+	struct lg_consumer *member = exchange->client->consumer;
+
+	return member->must_read_offsets ? &member->held_commits : NULL;
 }
 
 static void *build_commit(struct lg_traffic *traffic, struct lg_exchange *exchange)
@@ -63,12 +69,6 @@ static void *build_commit(struct lg_traffic *traffic, struct lg_exchange *exchan
 	return request;
 }
 
-static void end_commit(const struct lg_exchange *exchange, int32_t node)
-{
-	for (int32_t i = 0; i < exchange->nparts; i++)
-		lg_commit_end(exchange->parts[i].subject, exchange->parts[i].offset, node);
-}
-
 static int take_commit(struct lg_traffic *traffic, struct lg_exchange *exchange, const void *body, int64_t now,
 		       struct kt_err *err)
 {
@@ -79,14 +79,19 @@ static int take_commit(struct lg_traffic *traffic, struct lg_exchange *exchange,
 	for (int32_t t = 0; t < response->topics.n; t++)
 		for (int32_t i = 0; i < response->topics.v[t].partitions.n && !code; i++)
 			code = response->topics.v[t].partitions.v[i].errorCode;
-	end_commit(exchange, code ? -1 : exchange->node);
+	for (int32_t i = 0; i < exchange->nparts && !code; i++)
+		lg_commit_acknowledge(exchange->parts[i].subject, exchange->parts[i].offset, exchange->node);
 	return code ? lg_consumer_complain(traffic, exchange, code, err) : 0;
 }
 
 static void fail_commit(struct lg_traffic *traffic, struct lg_exchange *exchange, const struct kt_err *cause)
 {
 	(void)traffic, (void)cause;
-	end_commit(exchange, -1);
+	for (const struct lg_part *part = exchange->parts; part < exchange->parts + exchange->nparts; part++) {
+		struct lg_offset_range *doubt = &((struct lg_reading *)part->subject)->in_doubt;
+
+		*doubt = (struct lg_offset_range){MIN(doubt->low, part->offset), MAX(doubt->high, part->offset)};
+	}
 }
 
 bool lg_start_commit(struct lg_traffic *traffic, struct lg_source *source, struct lg_client *client, int64_t intended)
@@ -102,9 +107,8 @@ bool lg_start_commit(struct lg_traffic *traffic, struct lg_source *source, struc
 
 /* ---- OffsetFetch ---- */
 
-/* The last check asks for all of the group's partitions. A part keeps the lowest offset that its response may have. A
- * former coordinator may not know that it is one, so until the end only the one that has the last commit is held to it,
- * and offsets of transactions may still be on their way. */
+/* The last check asks for all of the group's partitions. A part keeps the lowest offset that its response may have.
+ * Until the end, the offsets of transactions may still be on their way. */
 static bool add_parts(const struct lg_traffic *traffic, struct lg_exchange *exchange)
 {
 	const struct lg_consumer *member = exchange->client->consumer;
@@ -112,7 +116,7 @@ static bool add_parts(const struct lg_traffic *traffic, struct lg_exchange *exch
 
 	for (int32_t i = 0; i < (is_last ? lg_group_readings(member->group) : member->nassigned) && has_memory; i++) {
 		struct lg_reading *reading = is_last ? &member->group->readings[i] : member->assigned[i];
-		bool is_binding = is_last || (reading->committed_at == exchange->node && !exchange->client->producer);
+		bool is_binding = is_last || !exchange->client->producer;
 
 		has_memory = lg_exchange_add_part(exchange, reading, is_binding ? reading->committed.low : INT64_MIN);
 	}
@@ -198,9 +202,11 @@ static void read_offsets(const struct lg_traffic *traffic, const struct lg_excha
 	}
 }
 
-static void compare(struct lg_traffic *traffic, const struct lg_exchange *exchange, const int64_t *offsets)
+/* Returns false if the offsets must be read again. */
+static bool compare(struct lg_traffic *traffic, const struct lg_exchange *exchange, const int64_t *offsets)
 {
-	const struct lg_group *group = exchange->client->consumer->group;
+	struct lg_consumer *member = exchange->client->consumer;
+	const struct lg_group *group = member->group;
 	struct lg_load *load = traffic->load;
 
 	for (const struct lg_part *part = exchange->parts; part < exchange->parts + exchange->nparts; part++) {
@@ -211,6 +217,8 @@ static void compare(struct lg_traffic *traffic, const struct lg_exchange *exchan
 		    (offset >= part->offset && offset <= reading->committed.high) ||
 		    (offset >= reading->in_doubt.low && offset <= reading->in_doubt.high))
 			continue;
+		if (reading->committed_at != exchange->node && member->wrong_reads + 1 < CONFIRMING_READS)
+			return false;
 		reading->has_wrong_commit = true;
 		if (load->wrong_commits++ == 0)
 			snprintf(load->wrong_commit, sizeof load->wrong_commit,
@@ -218,6 +226,7 @@ static void compare(struct lg_traffic *traffic, const struct lg_exchange *exchan
 				 (long long)part->offset, exchange->client->producer ? " in a transaction" : "",
 				 (long long)offset);
 	}
+	return true;
 }
 
 static void fail_fetch(struct lg_traffic *traffic, struct lg_exchange *exchange, const struct kt_err *cause)
@@ -228,7 +237,7 @@ static void fail_fetch(struct lg_traffic *traffic, struct lg_exchange *exchange,
 	if (exchange->source)
 		return;
 	member->is_reading_offsets = false;
-	member->retry_at = lg_now() + LG_SHORT_PAUSE;
+	member->read_offsets_at = lg_now() + LG_SHORT_PAUSE;
 	lg_client_wake_soon(traffic, exchange->client);
 }
 
@@ -239,20 +248,36 @@ static int take_fetch(struct lg_traffic *traffic, struct lg_exchange *exchange, 
 	int code = kc_first_error(KW_API_OffsetFetch, response);
 	int64_t *offsets = kw_alloc(&traffic->scratch, (size_t)lg_group_readings(member->group) * sizeof *offsets);
 
-	(void)now;
 	if (code) {
 		fail_fetch(traffic, exchange, NULL);
+		/* Commits do not wait for a broker that rejects this request for good. */
+		member->must_read_offsets &= kc_is_retriable(code) || traffic->stage == LG_CLOSING;
 		return lg_traffic_complain(traffic, exchange, -1, code, KW_NULL_STR, err);
 	}
 	if (!offsets)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	if (!exchange->source)
 		member->must_read_offsets = member->is_reading_offsets = false;
-	if (traffic->load && traffic->load->plan->verify) {
-		read_offsets(traffic, exchange, response, offsets);
-		compare(traffic, exchange, offsets);
+	lg_client_wake(traffic, exchange->client);
+	read_offsets(traffic, exchange, response, offsets);
+	if (!traffic->load || !traffic->load->plan->verify || compare(traffic, exchange, offsets)) {
+		member->wrong_reads = 0;
+		return 0;
 	}
+	member->wrong_reads += !exchange->source;
+	member->must_read_offsets = true;
+	member->read_offsets_at = now + CONFIRMATION_PAUSE;
+	member->group->coordinator->is_doubted = traffic->roles.is_stale = true;
 	return 0;
+}
+
+void lg_commits_note_coordinator(struct lg_traffic *traffic, struct lg_group *group)
+{
+	if (group->coordinator->node < 0 || group->coordinator->node == group->last_coordinator)
+		return;
+	group->last_coordinator = group->coordinator->node;
+	for (int i = 0; i < group->nmembers && lg_traffic_counts(traffic) && group->class->commit_rate > 0; i++)
+		group->members[i].must_read_offsets = true;
 }
 
 bool lg_start_offset_fetch(struct lg_traffic *traffic, struct lg_source *source, struct lg_client *client,
@@ -268,9 +293,11 @@ bool lg_start_offset_fetch(struct lg_traffic *traffic, struct lg_source *source,
 
 void lg_commits_act(struct lg_traffic *traffic, struct lg_consumer *member, int64_t now)
 {
+	if (!member->must_read_offsets)
+		lg_sender_release(traffic->sender, &member->held_commits, false);
 	if (!member->must_read_offsets || member->is_reading_offsets)
 		return;
-	if (now < member->retry_at) {
+	if (now < member->read_offsets_at) {
 		lg_client_wake_soon(traffic, member->client);
 		return;
 	}

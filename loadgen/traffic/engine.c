@@ -15,11 +15,11 @@ enum { UNPACED_IN_FLIGHT = 4096 };
 int lg_traffic_verify(struct lg_traffic *traffic, struct lg_load *load, struct kt_err *err)
 {
 	const struct lg_workload *workload = traffic->workload;
+	uint64_t with_acks_1 = 0;
 
 	load->slots = traffic->load_slots;
 	traffic->load = load;
 	traffic->random = load->seed;
-	lg_ledger_expect_groups(load->ledger);
 	/* Nothing is stored twice, and the order is verified for each idempotent producer. */
 	load->guarantee = (struct lg_guarantee){.kept = true, .once = true};
 	for (int api = 0; api < LG_APIS; api++)
@@ -28,8 +28,10 @@ int lg_traffic_verify(struct lg_traffic *traffic, struct lg_load *load, struct k
 		lg_batches_stamp(&traffic->sources[c]);
 		kh_init_latency(&traffic->sources[c].latency, err);
 		load->writers[c].shape = &traffic->sources[c].shape;
+		with_acks_1 |= (uint64_t)(workload->producers[c].acks == 1) << c;
 		load->guarantee.ordered |= workload->producers[c].is_idempotent;
 	}
+	lg_ledger_expect_groups(load->ledger, with_acks_1);
 	for (struct lg_readers *readers = traffic->readers; readers < traffic->readers + workload->nconsumers;
 	     readers++) {
 		kh_init_latency(&readers->end_to_end, err);

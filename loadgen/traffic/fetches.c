@@ -76,7 +76,7 @@ static void submit(struct lg_traffic *traffic, const struct lg_request_type *typ
 	struct lg_exchange request = lg_request_of(type, member->client, NULL, now);
 
 	request.lane = member->fetch_lane;
-	request.is_background = lg_fetches_follow_data(class) || traffic->stage != LG_RUNNING;
+	request.is_background = traffic->load || lg_fetches_follow_data(class) || traffic->stage != LG_RUNNING;
 	request.wait_ms = type == &fetch_type ? class->max_wait_ms : 0;
 	request.context = fetcher;
 	fetcher->is_pending = true;
@@ -253,15 +253,23 @@ static void pause_reading(struct lg_reading *reading, int64_t now)
 	reading->retry_at = now + LG_RETRY_PAUSE;
 }
 
+static void take_failure(const struct lg_traffic *traffic, const struct lg_exchange *exchange,
+			 struct lg_reading *reading, int weight, int64_t now)
+{
+	if (reading->position < lg_reading_end(traffic, reading))
+		lg_reading_withhold(reading, exchange->node, weight, now);
+	pause_reading(reading, now);
+}
+
 /* A measurement's consumers go on behind the records that were trimmed. A new leader epoch only asks for a lookup. */
 static int take_error(struct lg_traffic *traffic, struct lg_exchange *exchange, struct lg_reading *reading, int code,
 		      int64_t now, struct kt_err *err)
 {
+	take_failure(traffic, exchange, reading, 1, now);
 	if (code == KW_ERR_OFFSET_OUT_OF_RANGE) {
 		reading->is_out_of_range = reading->position == reading->session_offset;
 		return 0;
 	}
-	pause_reading(reading, now);
 	if (code != KW_ERR_FENCED_LEADER_EPOCH && code != KW_ERR_UNKNOWN_LEADER_EPOCH)
 		return lg_traffic_complain(traffic, exchange, reading->slot, code, KW_NULL_STR, err);
 	traffic->roles.is_stale = true;
@@ -301,7 +309,7 @@ static int take_session(struct lg_traffic *traffic, struct lg_exchange *exchange
 	if (!code || was_evicted)
 		return 0;
 	for (int32_t i = 0; i < exchange->nparts; i++)
-		pause_reading(exchange->parts[i].subject, now);
+		take_failure(traffic, exchange, exchange->parts[i].subject, 1, now);
 	return lg_traffic_complain(traffic, exchange, -1, code, KW_NULL_STR, err);
 }
 
@@ -315,19 +323,43 @@ static void end_fetch(struct lg_traffic *traffic, struct lg_exchange *exchange)
 	lg_client_wake(traffic, exchange->client);
 }
 
-/* A broker that has said that there are records, but sends none, would respond again at once. */
-static void note_withheld(const struct lg_exchange *exchange, int64_t now)
+static bool is_left_out(const struct lg_part *part, int64_t now)
 {
+	const struct lg_reading *reading = part->subject;
+
+	return reading->position == reading->session_offset && now >= reading->retry_at &&
+	       reading->position < MAX(part->offset, reading->reported_end);
+}
+
+/* A response with records may leave out a partition for lack of room, so only one without any withholds them. A broker
+ * that has said that there are records would respond again at once. */
+static void note_left_out(const struct lg_exchange *exchange, bool has_records, int64_t now)
+{
+	struct lg_fetch_session *fetcher = exchange->context;
+
+	fetcher->was_full = false;
 	for (const struct lg_part *part = exchange->parts; part < exchange->parts + exchange->nparts; part++) {
 		struct lg_reading *reading = part->subject;
 
-		if (reading->position != reading->session_offset ||
-		    reading->position >= MAX(part->offset, reading->reported_end))
+		if (!is_left_out(part, now))
 			continue;
-		reading->fruitless++;
-		if (reading->position < reading->reported_end)
+		fetcher->was_full = has_records;
+		if (!has_records)
+			lg_reading_withhold(reading, exchange->node, 1, now);
+		if (!has_records && reading->position < reading->reported_end)
 			pause_reading(reading, now);
 	}
+}
+
+static bool has_advanced(const struct lg_exchange *exchange)
+{
+	for (int32_t i = 0; i < exchange->nparts; i++) {
+		const struct lg_reading *reading = exchange->parts[i].subject;
+
+		if (reading->position != reading->session_offset)
+			return true;
+	}
+	return false;
 }
 
 static int take_fetch(struct lg_traffic *traffic, struct lg_exchange *exchange, const void *body, int64_t now,
@@ -336,7 +368,6 @@ static int take_fetch(struct lg_traffic *traffic, struct lg_exchange *exchange, 
 	const struct kw_FetchResponse *response = body;
 	const struct lg_group *group = exchange->client->consumer->group;
 	struct lg_fetch_session *fetcher = exchange->context;
-	int64_t bytes = group->readers->bytes;
 
 	take_session(traffic, exchange, response, now, err);
 	for (int32_t t = 0, nth = 0; t < response->responses.n && !err->code; t++) {
@@ -348,11 +379,10 @@ static int take_fetch(struct lg_traffic *traffic, struct lg_exchange *exchange, 
 	}
 	if (err->code && err->code != KT_EPEER)
 		return err->code;
-	fetcher->was_full = group->readers->bytes - bytes > FETCH_MAX_BYTES / 2;
 	if (exchange->throttle_ms > 0)
 		fetcher->throttled_until = now + MIN(exchange->throttle_ms, LG_THROTTLE_MAX_MS) * LG_MS;
-	else if (!fetcher->was_full)
-		note_withheld(exchange, now);
+	else
+		note_left_out(exchange, has_advanced(exchange), now);
 	end_fetch(traffic, exchange);
 	return err->code;
 }
@@ -361,12 +391,9 @@ static void fail_fetch(struct lg_traffic *traffic, struct lg_exchange *exchange,
 {
 	struct lg_fetch_session *fetcher = exchange->context;
 
-	for (int32_t i = 0; i < exchange->nparts && cause; i++) {
-		struct lg_reading *reading = exchange->parts[i].subject;
-
-		reading->fruitless += cause->code == KT_ETIMEOUT ? LG_FRUITLESS_PROOF : 1;
-		pause_reading(reading, lg_now());
-	}
+	for (int32_t i = 0; i < exchange->nparts && cause; i++)
+		take_failure(traffic, exchange, exchange->parts[i].subject,
+			     cause->code == KT_ETIMEOUT ? LG_FRUITLESS_PROOF : 1, lg_now());
 	if (exchange->sent)
 		fetcher->session_epoch = 0;
 	end_fetch(traffic, exchange);

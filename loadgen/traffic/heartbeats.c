@@ -90,7 +90,7 @@ static int take_assignment(struct lg_traffic *traffic, struct lg_consumer *membe
 		kept += member->assigned[i]->owner == member;
 	lg_consumer_list(member);
 	member->must_acknowledge = kept != before || kept != member->nassigned;
-	member->must_read_offsets &= member->must_acknowledge;
+	member->must_read_offsets |= member->nassigned > kept;
 	return err->code;
 }
 

@@ -115,7 +115,7 @@ bool lg_stream_is_blocked(const struct lg_stream *stream, int32_t node);
 int lg_produce_take(struct lg_traffic *traffic, struct lg_exchange *exchange, const void *body, int64_t now,
 		    struct kt_err *err);
 void lg_produce_fail(struct lg_traffic *traffic, struct lg_exchange *exchange, const struct kt_err *cause);
-struct lg_exchange_queue *lg_producer_hold(struct lg_feed *feed, const struct lg_exchange *exchange);
+struct lg_exchange_queue *lg_producer_hold(const struct lg_exchange *exchange);
 /* Sends retries, and releases the requests that have waited for them. */
 void lg_producer_act(struct lg_traffic *traffic, struct lg_client *client, int64_t now);
 void lg_producer_give_up(struct lg_traffic *traffic, struct lg_producer *producer);
@@ -163,8 +163,10 @@ int lg_traffic_delete_groups(struct lg_traffic *traffic, int64_t deadline, struc
 
 /* Reads the member's committed offsets if it must. */
 void lg_commits_act(struct lg_traffic *traffic, struct lg_consumer *member, int64_t now);
-/* `node` is the broker that has acknowledged it, or -1 after a failure. */
-void lg_commit_end(struct lg_reading *reading, int64_t offset, int32_t node);
+/* After a lookup: the members read their offsets from a new coordinator, before they commit again. */
+void lg_commits_note_coordinator(struct lg_traffic *traffic, struct lg_group *group);
+struct lg_exchange_queue *lg_commit_hold(const struct lg_exchange *exchange);
+void lg_commit_acknowledge(struct lg_reading *reading, int64_t offset, int32_t node);
 
 /* ---- fetches.c and readings.c ---- */
 
@@ -184,6 +186,8 @@ int64_t lg_reading_visible_end(const struct lg_traffic *traffic, const struct lg
 /* Advances over the fetched records. A load verifies them. */
 int lg_reading_take(struct lg_traffic *traffic, const struct lg_group *group, struct lg_reading *reading,
 		    const struct kw_FetchResponse_PartitionData *data, int64_t now, struct kt_err *err);
+/* Counts n responses of this broker that have withheld the partition's records. */
+void lg_reading_withhold(struct lg_reading *reading, int32_t node, int n, int64_t now);
 /* Advances over records that the broker no longer has. */
 int lg_reading_skip(struct lg_traffic *traffic, const struct lg_group *group, struct lg_reading *reading,
 		    int64_t position, struct kt_err *err);

@@ -64,7 +64,6 @@ void lg_consumer_list(struct lg_consumer *member)
 	for (int32_t i = 0; i < lg_group_readings(group); i++)
 		if (group->readings[i].owner == member)
 			member->assigned[member->nassigned++] = &group->readings[i];
-	member->must_read_offsets = member->nassigned > 0 && group->class->reads;
 }
 
 void lg_group_review(struct lg_traffic *traffic, struct lg_group *group, int64_t now)

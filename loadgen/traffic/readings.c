@@ -166,6 +166,31 @@ int lg_reading_skip(struct lg_traffic *traffic, const struct lg_group *group, st
 
 /* ---- progress ---- */
 
+void lg_reading_withhold(struct lg_reading *reading, int32_t node, int n, int64_t now)
+{
+	if (reading->fruitless == 0 || node != reading->withheld_by) {
+		reading->fruitless = 0;
+		reading->withheld_by = node;
+		reading->withheld_at = now;
+	}
+	reading->fruitless += n;
+}
+
+/* What a former leader did proves nothing. */
+static bool is_withheld(const struct lg_traffic *traffic, const struct lg_reading *reading)
+{
+	return reading->fruitless >= LG_FRUITLESS_PROOF && reading->withheld_by == traffic->slots[reading->slot].leader;
+}
+
+/* Until the drain, open transactions may hide records. */
+static bool has_records_waiting(const struct lg_traffic *traffic, const struct lg_group *group,
+				const struct lg_reading *reading)
+{
+	return reading->position < (group->class->reads_committed && traffic->stage == LG_RUNNING
+					    ? lg_reading_visible_end(traffic, group, reading)
+					    : lg_reading_end(traffic, reading));
+}
+
 /* A member that waits for its next fetch, or for the end of a throttle, has no outage. */
 static void review(const struct lg_traffic *traffic, const struct lg_group *group, struct lg_reading *reading,
 		   int64_t now)
@@ -176,7 +201,7 @@ static void review(const struct lg_traffic *traffic, const struct lg_group *grou
 
 	if (is_resting || !lg_group_is_reading(traffic, group, now) ||
 	    (reading->session && now < reading->session->throttled_until) ||
-	    reading->position >= lg_reading_visible_end(traffic, group, reading))
+	    !has_records_waiting(traffic, group, reading))
 		reading->stalled_since = 0;
 	else if (!reading->stalled_since)
 		reading->stalled_since = now;
@@ -206,13 +231,17 @@ static bool is_starving(const struct lg_reading *reading, int64_t since)
 	return reading->stalled_since && (reading->progressed_at < since || reading->fruitless > 0);
 }
 
-static int64_t patience_for(const struct lg_traffic *traffic, const struct lg_reading *reading)
+/* When a starving partition has had enough time. */
+static int64_t end_of_patience(const struct lg_traffic *traffic, const struct lg_reading *reading, int64_t since)
 {
 	double given = traffic->load->phase->drain_timeout;
 
+	since = MAX(since, reading->stalled_since);
 	if (given > 0)
-		return (int64_t)(given * 1e9);
-	return reading->fruitless >= LG_FRUITLESS_PROOF ? PATIENCE : PATIENCE_WITHOUT_PROOF;
+		return since + (int64_t)(given * 1e9);
+	if (!is_withheld(traffic, reading))
+		return since + PATIENCE_WITHOUT_PROOF;
+	return MIN(MAX(since, reading->withheld_at), since + PATIENCE_WITHOUT_PROOF) + PATIENCE;
 }
 
 bool lg_readings_are_pending(struct lg_traffic *traffic, int64_t since, int64_t now)
@@ -221,7 +250,7 @@ bool lg_readings_are_pending(struct lg_traffic *traffic, int64_t since, int64_t 
 
 	lg_readings_review(traffic, now);
 	FOR_READINGS(group, reading, traffic)
-	if (is_starving(reading, since) ? now - MAX(since, reading->stalled_since) < patience_for(traffic, reading)
+	if (is_starving(reading, since) ? now < end_of_patience(traffic, reading, since)
 					: may_catch_up && reading->position < lg_reading_end(traffic, reading))
 		return true;
 	return false;
@@ -234,8 +263,8 @@ void lg_readings_conclude(struct lg_traffic *traffic, int64_t since, int64_t now
 
 	FOR_READINGS(group, reading, traffic)
 	{
-		bool is_proven = reading->fruitless >= LG_FRUITLESS_PROOF &&
-				 !load->outages.partitions[reading->slot].failing_since;
+		bool is_proven =
+			is_withheld(traffic, reading) && !load->outages.partitions[reading->slot].failing_since;
 
 		if (!is_starving(reading, since))
 			continue;

@@ -192,7 +192,7 @@ void lg_traffic_fail(struct lg_feed *feed, struct lg_exchange *exchange, const s
 	if (!lg_traffic_counts(traffic) || (!cause && exchange->api == LG_FETCH))
 		return;
 	count_end(traffic, exchange, lg_now());
-	traffic->abandoned += !cause && exchange->source && exchange->api != LG_PRODUCE;
+	traffic->abandoned += !cause && !exchange->is_background && exchange->api != LG_PRODUCE;
 	if (cause && !was_backlogged)
 		count_failure(traffic, cause);
 }

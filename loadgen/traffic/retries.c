@@ -39,11 +39,10 @@ static void note_trouble(struct lg_stream *stream)
 	producer->troubled = stream;
 }
 
-struct lg_exchange_queue *lg_producer_hold(struct lg_feed *feed, const struct lg_exchange *exchange)
+struct lg_exchange_queue *lg_producer_hold(const struct lg_exchange *exchange)
 {
 	struct lg_stream *stream = exchange->context;
 
-	(void)feed;
 	if (exchange->type != &lg_produce_type || !lg_stream_is_blocked(stream, exchange->node))
 		return NULL;
 	note_trouble(stream);
@@ -151,7 +150,8 @@ static int settle_acked(struct lg_traffic *traffic, struct lg_batch *batch, int3
 	struct lg_slot *slot = &traffic->slots[stream->slot];
 	int64_t end = offset == LG_NO_OFFSET ? 0 : MIN(offset, LG_OFFSET_MAX) + batch->records;
 
-	slot->end = MAX(slot->end, end);
+	if (class_of(stream)->acks != 1 || node == slot->leader)
+		slot->end = MAX(slot->end, end);
 	if (class_of(stream)->acks != 1)
 		slot->replicated_end = MAX(slot->replicated_end, end);
 	if (slot->open_transactions == 0)

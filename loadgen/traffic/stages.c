@@ -134,9 +134,12 @@ int lg_traffic_measure(struct lg_traffic *traffic, struct lg_window *window, str
 void lg_traffic_give_up(struct lg_traffic *traffic)
 {
 	lg_sender_end(traffic->sender);
-	for (int i = 0; i < traffic->workload->totals.clients; i++)
+	for (int i = 0; i < traffic->workload->totals.clients; i++) {
 		if (traffic->clients[i].producer)
 			lg_producer_give_up(traffic, traffic->clients[i].producer);
+		if (traffic->clients[i].consumer)
+			lg_sender_release(traffic->sender, &traffic->clients[i].consumer->held_commits, true);
+	}
 }
 
 void lg_traffic_disconnect(struct lg_traffic *traffic)

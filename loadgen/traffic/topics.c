@@ -201,7 +201,7 @@ static int name_topics(struct lg_traffic *traffic, struct kt_err *err)
 	int32_t *first_slots = kw_alloc(arena, (topics + 1) * sizeof *first_slots);
 
 	/* The names of A's and B's topics have the same length. */
-	strcpy(traffic->topic_prefix, kc_load_name_new(traffic->prefix, traffic->spec.name));
+	memcpy(traffic->topic_prefix, kc_load_name_new(traffic->prefix, traffic->spec.name), sizeof traffic->prefix);
 	if (workload->is_shared)
 		kc_run_name_of(traffic->topic_prefix +
 				       strlen(kc_load_prefix(traffic->topic_prefix, traffic->spec.name)),

@@ -182,6 +182,7 @@ static void note_leader(struct lg_traffic *traffic, int32_t index)
 		return;
 	slot->leader = leader;
 	slot->epoch = epoch;
+	slot->end = traffic->load ? slot->replicated_end : slot->end;
 	if (traffic->load)
 		lg_ledger_note_new_leader(traffic->load->ledger, index);
 }
@@ -194,6 +195,8 @@ void lg_traffic_publish_roles(struct lg_traffic *traffic)
 	traffic->review_at = 0;
 	for (int32_t slot = 0; slot < traffic->roles.npartitions; slot++)
 		note_leader(traffic, slot);
+	for (int g = 0; g < traffic->workload->totals.groups; g++)
+		lg_commits_note_coordinator(traffic, &traffic->groups[g]);
 }
 
 int lg_traffic_refresh(struct lg_traffic *traffic, int64_t deadline, struct kt_err *err)
@@ -287,6 +290,12 @@ static void restart_if_due(struct lg_traffic *traffic, struct lg_exchange *excha
 		 (long long)++traffic->reconnects);
 }
 
+static struct lg_exchange_queue *hold(struct lg_feed *feed, const struct lg_exchange *exchange)
+{
+	(void)feed;
+	return exchange->api == LG_COMMIT ? lg_commit_hold(exchange) : lg_producer_hold(exchange);
+}
+
 static int put(struct lg_feed *feed, struct lg_exchange *exchange, const int16_t *newest, struct kw_buf *out,
 	       struct kt_err *err)
 {
@@ -327,7 +336,7 @@ const struct lg_feed_ops lg_traffic_ops = {.arrive = lg_traffic_arrive,
 					   .route = route,
 					   .put = put,
 					   .take = lg_traffic_take,
-					   .hold = lg_producer_hold,
+					   .hold = hold,
 					   .follow_up = follow_up,
 					   .write = count_sent,
 					   .fail = lg_traffic_fail,

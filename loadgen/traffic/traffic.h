@@ -34,7 +34,7 @@ struct lg_traffic_topic {
 /* A partition. The offsets follow from this process's acknowledgements. */
 struct lg_slot {
 	int32_t topic, partition;
-	int64_t end, replicated_end; /* after all records; after those with acks=all */
+	int64_t end, replicated_end; /* after all records that the leader must have; after those with acks=all */
 	int64_t stable_end;	     /* the latter, when no transaction was last open */
 	int open_transactions;
 	int32_t leader, epoch; /* as of the last lookup that found one */

@@ -154,7 +154,9 @@ static void conclude(struct lg_traffic *traffic, struct lg_client *client, enum 
 	struct lg_producer *producer = client->producer;
 
 	if (client->consumer && outcome != LG_ABORTED)
-		lg_commit_end(client->consumer->group->readings, producer->transaction, node);
+		client->consumer->group->readings->committed.high = producer->transaction;
+	if (client->consumer && outcome == LG_ACKED)
+		lg_commit_acknowledge(client->consumer->group->readings, producer->transaction, node);
 	if (!traffic->load)
 		return;
 	lg_ledger_end_transaction(traffic->load->ledger, &producer->wrote, outcome);

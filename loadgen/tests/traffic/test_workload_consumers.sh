@@ -66,6 +66,21 @@ says 'consumers starved'
 rules "{\"match\": {$fetches}, \"action\": {\"hold\": true}}"
 expect 4 'a silent broker, before the timeout' produce --drain-timeout 0.2
 says '^inconclusive: consumers were still waiting'
+describe 'topics: [{partitions: 3}], producers: [{rate: 100, acks: "1"}], consumers: [{maxWaitMs: 0, fetchIntervalMs: 10}]'
+expect 4 'the same for fetches that do not wait, and acks=1' produce --allow-errors retriable --drain-timeout 0.2
+says '^inconclusive: consumers were still waiting'
+rules "{\"match\": {$fetches}, \"action\": {\"error\": \"KAFKA_STORAGE_ERROR\"}}"
+expect 1 'errors instead of records with acks=1' produce --allow-errors retriable --drain-timeout 2
+
+# The new coordinator's first four responses lack the offset, which the next commit then replaces.
+describe 'producers: [{rate: 100}], consumers: [{commitIntervalMs: 20}]'
+rules '{"match": {"api": "OffsetCommit"}, "action": {"delay": 0}}'
+expect 1 "a commit that is lost with its coordinator" during 'hits 1 5
+	curl -fsS -X PUT '"$control"'/v1/rules/2 -d "{\"match\": {\"api\": \"OffsetFetch\", \"times\": 4},
+		\"action\": {\"set\": {\"groups.topics.partitions.committedOffset\": -1}}}"
+	node=$(curl -fsS "'"$control"'/v1/requests?api=OffsetCommit" | jq ".[-1].node % 3 + 1")
+	event "{\"moveCoordinator\": {\"group\": ${topic%0\"}group-0\", \"node\": $node}}"; hits 2 4; hits 1 150'
+says 'wrong committed offset; group .* but OffsetFetch returns -1'
 rules
 
 for rate in 0.1x 0; do

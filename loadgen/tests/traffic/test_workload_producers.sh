@@ -41,6 +41,9 @@ expect 0 'records with acks=1 that are lost with their leader' lose
 holds "$result" "($findings | keys == [\"lostWithLeader\"]) and
 	(.phases[0].workload | .lostWithLeader > 0 and .lostWithLeader == .producers[0].lostWithLeader)"
 produces '{"delay": 1}' '"clientId": "*"'
+describe 'topics: [{cleanupPolicy: "compact"}], producers: [{rate: 300, acks: "1", key: 3}]'
+expect 0 'also if later records have their keys' lose
+produces '{"delay": 1}' '"clientId": "*"'
 describe 'producers: [{rate: 300, idempotent: false}]'
 expect 1 'the same with acks=all' lose
 holds "$result" "$findings | keys == [\"lost\"]"
