@@ -68,6 +68,7 @@ static char *case_text(const struct cf_rule *rule, json_t *template)
 	char *text;
 
 	json_object_set_new(json, "id", json_sprintf("%s.%s", rule->id, cf_text(template, "id")));
+	json_object_del(json, "isControl");
 	if (rule->kind == CF_RULE_RECORDS)
 		json_array_insert_new(json_object_get(json, "steps"), 0,
 				      json_pack("{s:{s:s}}", "useTopic", "topic", "$run"));
@@ -94,6 +95,8 @@ static int add_case(struct cf_suite *suite, const struct cf_rule *rule, json_t *
 	if (!cas)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	suite->cases[suite->ncases++] = cas;
+	if (rule->kind != CF_RULE_RECORDS && !cf_flag(template, "isControl"))
+		json_array_append_new(rule->all->routes, json_string(cas->id));
 	cas->rule = rule;
 	cas->named_topic = rule->topic;
 	cas->requirements = calloc(1, sizeof(struct cf_requirement *));
@@ -144,7 +147,8 @@ int cf_rules_install(struct cf_rules *rules, const char *file, struct cf_suite *
 	json_t *groups = json_loads(cf_policy_templates, 0, NULL);
 
 	rules->verbs = all_verbs();
-	if (!groups || !rules->verbs)
+	rules->routes = json_array();
+	if (!groups || !rules->routes || !rules->verbs)
 		kt_fail(err, KT_ENOMEM, "out of memory");
 	while (suite->ncases > 0)
 		cf_case_free(suite->cases[--suite->ncases]);

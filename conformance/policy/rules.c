@@ -390,6 +390,7 @@ void cf_rules_fini(struct cf_rules *rules)
 	if (rules->defs)
 		fb_configdefs_free(rules->defs);
 	json_decref(rules->legal_configs);
+	json_decref(rules->routes);
 	free((void *)rules->verbs);
 	free(rules->v);
 }

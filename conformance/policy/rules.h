@@ -48,6 +48,7 @@ struct cf_rules {
 	struct cf_rule *v;
 	size_t n;
 	json_t *legal_configs;	      /* name -> value; every test topic gets them */
+	json_t *routes;		      /* the ids of the cases that try a way to an illegal config or name */
 	const char *topic_template;   /* of every topic that the run creates, or NULL */
 	int partitions, replicas;     /* legal counts; 0 without such a rule */
 	const struct cf_verb **verbs; /* of the rules' cases */

@@ -1,6 +1,4 @@
 /* Collects the findings of the rules' cases for the reports. */
-#include <fnmatch.h>
-
 #include "conformance/base/vars.h"
 #include "conformance/policy/policy.h"
 #include "conformance/run/result/result.h"
@@ -52,16 +50,12 @@ static void add_samples(json_t *policy, json_t *row)
 	}
 }
 
-/* The case "legal" belongs to a config rule too, but tries no route. */
 static void add_route(json_t *policy, json_t *row)
 {
 	const char *id = cf_text(row, "id");
 	json_t *got = cf_at(row, "steps[0].got");
 	bool is_tested = cf_verdict_judged(cf_row_verdict(row)) && json_object_get(got, "route");
 
-	if (!cf_row_is_of(row, CF_FAMILY_POLICY) ||
-	    cf_mentions(json_object_get(row, "requirements"), "policy.records") || fnmatch("*.legal", id, 0) == 0)
-		return;
 	json_array_append_new(json_object_get(policy, "routes"),
 			      json_pack("{s:s, s:s, s:O*, s:O*}", "case", id, "state",
 					is_tested ? cf_text(got, "route") : "untested", "command",
@@ -90,7 +84,8 @@ void cf_rules_summarize(const struct cf_rules *rules, json_t *result)
 
 	json_array_foreach (rows, i, row) {
 		add_samples(policy, row);
-		add_route(policy, row);
+		if (kt_json_has_string(rules->routes, cf_text(row, "id")))
+			add_route(policy, row);
 	}
 	for (i = 0; i < rules->n; i++)
 		add_unbroken(policy, rows, &rules->v[i]);

@@ -52,7 +52,7 @@ static void write_grade(const struct cf_judgement *grade)
 		json_object_set_new(entry, "partial", json_true());
 	if (worst) {
 		json_t *phrase = phrase_of(worst);
-		bool is_by_core = worst->impact.rank != CF_RANK_WRONG_DATA && !worst->impact.stands_in &&
+		bool is_by_core = worst->impact.rank != CF_RANK_WRONG_DATA && !worst->impact.is_inferred &&
 				  !cf_shows_crash(worst->row) && cf_is_judged_by_core(grade->coverage);
 
 		set_problem(entry,

@@ -205,7 +205,7 @@ static void weigh(struct cf_failure *failure, const struct cf_failures *all, con
 	failure->blamed = find_blamed(all, failure);
 	failure->impact = cf_row_impact(failure->row, failure->blamed, result);
 	/* A broken version stops the workflow that owns its API, whichever case has sent it. */
-	if (failure->impact.stands_in && !cf_kind_is_gap(kind_of(failure)) && owner_of(failure->row)) {
+	if (failure->impact.is_inferred && !cf_kind_is_gap(kind_of(failure)) && owner_of(failure->row)) {
 		failure->blamed = owner_of(failure->row);
 		failure->impact = cf_row_impact(failure->row, failure->blamed, result);
 	}
@@ -344,7 +344,7 @@ enum cf_rating cf_failure_rating(const struct cf_failure *failure, const struct 
 {
 	const struct cf_workflow *workflow = coverage->workflow;
 	const struct cf_row *row = failure->row;
-	bool is_needed = failure->impact.stands_in && !cf_kind_is_gap(row->own.kind) && coverage->is_selected &&
+	bool is_needed = failure->impact.is_inferred && !cf_kind_is_gap(row->own.kind) && coverage->is_selected &&
 			 cf_workflow_sends(workflow, *row->broken_api ? row->broken_api : row->step_api);
 	enum cf_rating rating = workflow == failure->blamed || is_needed ? failure->impact.rating : CF_UNRATED;
 

@@ -74,7 +74,7 @@ static struct cf_impact impact_on_clients(const struct cf_row *row, const struct
 				: row->client.fails_task		? cf_task_rating(row)
 									: CF_LIMITED;
 	} else if (!row->event && cf_absent_clients_stopped(row, coverage, result, &impact.clients)) {
-		impact.stands_in = true;
+		impact.is_inferred = true;
 		impact.rating = row->own.kind == CF_KIND_MISSING_FEATURE ? CF_LIMITED : CF_FAILS;
 	} else if (coverage && row->workflow == coverage->workflow && cf_is_essential(row) && row->breaks_workflow &&
 		   cf_is_judged_by_core(coverage)) {

@@ -26,8 +26,8 @@ enum cf_rank cf_rank_find(const char *word);
 struct cf_impact {
 	enum cf_rank rank;
 	enum cf_rating rating;	 /* of the workflow that is to blame; CF_UNRATED if it lowers none */
-	struct cf_names clients; /* that were seen to fail, or for which the table of clients stands in */
-	bool stands_in;
+	struct cf_names clients; /* that were seen to fail, or that the table of clients names */
+	bool is_inferred;	 /* from that table */
 };
 
 /* `blamed` may be NULL. */

@@ -134,7 +134,7 @@ static json_int_t count_disabled(json_t *result, const char *workflow, const cha
 
 	json_array_foreach (json_object_get(result, "cases"), i, row)
 		count += cf_row_verdict(row) == CF_DISABLED && strcmp(cf_text(row, "workflow"), workflow) == 0 &&
-			 (*workflow || strcmp(cf_text(row, "family"), family) == 0) &&
+			 (*workflow || cf_row_is_of(row, cf_family_flags(family) & CF_FAMILY_SUBJECTS)) &&
 			 !cf_flag(row, CF_NEEDS_DESTRUCTIVE);
 	return count;
 }

@@ -44,7 +44,9 @@ unsigned cf_family_flags_of(const char *id, const char *requirement)
 {
 	unsigned own = cf_family_flags(id), tested = requirement ? cf_family_flags(requirement) : own;
 
-	return (own | tested) & CF_FAMILY_ROLES ? own : own | tested;
+	if ((own | tested) & CF_FAMILY_ROLES)
+		return own;
+	return tested | (tested & CF_FAMILY_SUBJECTS ? own & ~(unsigned)CF_FAMILY_SUBJECTS : own);
 }
 
 bool cf_is_opening_case(const char *id)

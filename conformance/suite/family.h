@@ -24,6 +24,7 @@ enum cf_family_flag {
 	CF_FAMILY_DURABILITY = 1 << 11,
 	CF_FAMILY_RULES = CF_FAMILY_RECORDS | CF_FAMILY_CONFIGS,
 	CF_FAMILY_HOOKS = CF_FAMILY_VALIDATORS | CF_FAMILY_OBSERVERS | CF_FAMILY_UPGRADES,
+	CF_FAMILY_SUBJECTS = CF_FAMILY_RULES | CF_FAMILY_HOOKS | CF_FAMILY_CLIENTS | CF_FAMILY_DURABILITY,
 
 	/* How they run. */
 	CF_FAMILY_CONFIG_LEVELS = 1 << 12,   /* only a config may make an upgrade or a registration fail */
@@ -46,8 +47,8 @@ enum cf_family_flag {
 /* The flags of the family with which an id or a glob begins; 0 for an unknown one. */
 unsigned cf_family_flags(const char *id);
 
-/* The flags of a case or a row. They are those of its first requirement, whatever its own id is. The id decides only if
- * `requirement` is NULL, or if one of the two has a role. */
+/* The flags of a case or a row. Its first requirement says what it tests, and its id does so only if that does not.
+ * Both say how it runs. If one of the two has a role, the id alone decides. `requirement` may be NULL. */
 unsigned cf_family_flags_of(const char *id, const char *requirement);
 
 bool cf_is_opening_case(const char *id);

@@ -56,7 +56,7 @@ static void *build_commit(struct lg_traffic *traffic, struct lg_exchange *exchan
 		topics[n - 1].partitions.n++;
 		partitions[i].partitionIndex = slot->partition;
 		partitions[i].committedOffset = reading->committed.high = reading->position;
-		partitions[i].committedLeaderEpoch = traffic->roles.epochs[reading->slot];
+		partitions[i].committedLeaderEpoch = reading->position > 0 ? traffic->roles.epochs[reading->slot] : -1;
 		if (!lg_exchange_add_part(exchange, reading, reading->position))
 			return NULL;
 	}

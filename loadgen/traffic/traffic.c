@@ -19,6 +19,8 @@ const int16_t lg_oldest_versions[LG_APIS] = {
 
 /* Where Java 4.4 stays below the newest version: later ones are for brokers, or for two-phase commits. */
 static const int16_t client_limits[LG_APIS] = {[LG_ADD_PARTITIONS] = 3, [LG_INIT_PRODUCER_ID] = 5};
+/* Its classic consumer commits by the names of topics. */
+enum { CLASSIC_COMMIT_LIMIT = 9 };
 /* Later versions imply the transaction protocol of KIP-890. */
 static const int16_t explicit_limits[LG_APIS] = {[LG_PRODUCE] = 11, [LG_TXN_COMMIT] = 4, [LG_END_TXN] = 4};
 
@@ -255,6 +257,8 @@ static int choose_version(const struct lg_traffic *traffic, const struct lg_exch
 	const struct lg_producer *producer = exchange->client->producer;
 	int limit = client_limits[exchange->api];
 
+	if (exchange->api == LG_COMMIT && exchange->client->consumer->group->class->is_classic)
+		limit = CLASSIC_COMMIT_LIMIT;
 	if (!limit && producer && producer->transactional_id && !traffic->has_kip890)
 		limit = explicit_limits[exchange->api];
 	return limit ? MIN(limit, newest) : newest;

@@ -136,7 +136,7 @@ static void remove_hook_steps(json_t *steps, const struct hook *hook, bool *is_c
 		if (json_object_get(step, "steps")) {
 			remove_hook_steps(json_object_get(step, "steps"), hook, is_cut);
 		} else if (*is_cut || (verb->flags & hook->verb_flags) || mentions_any(step, hook->words)) {
-			*is_cut |= (verb->flags & CF_VERB_TAKES_REQUEST) != 0;
+			*is_cut |= (verb->flags & CF_VERB_TAKES_REQUEST) && !(verb->flags & CF_VERB_JUDGES_REJECTIONS);
 			json_array_set_new(steps, i, json_pack("{s:{s:i}}", "pause", "ms", 1));
 		}
 	}

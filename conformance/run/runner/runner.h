@@ -61,8 +61,9 @@ bool cf_origin_leaves_out(const struct cf_suite *suite, const struct cf_selectio
 
 /* The filter (suite/case.h) for the instances that cf_select() may return with a struct cf_selection. */
 bool cf_selection_needs(const void *selection, const struct cf_instance *instance);
-/* Whether a glob of --only begins with the name of a family that has one of these flags. */
-bool cf_names_family(const struct cf_selection *selection, unsigned flags);
+/* Whether a glob of --only begins with the name of a family that has one of these flags, or with that of a case
+ * that it selects and that has one. */
+bool cf_names_family(const struct cf_selection *selection, const struct cf_suite *suite, unsigned flags);
 
 /* Whether the case, or every selected one, needs --cluster-wide, which was not given. */
 bool cf_case_lacks_permission(const struct cf_case *cas, const struct cf_target *target);

@@ -414,10 +414,17 @@ bool cf_items_need_cluster(const struct cf_items *items, const struct cf_target 
 	return false;
 }
 
-bool cf_names_family(const struct cf_selection *selection, unsigned flags)
+bool cf_names_family(const struct cf_selection *selection, const struct cf_suite *suite, unsigned flags)
 {
-	for (size_t i = 0; i < selection->only->n; i++)
-		if (cf_family_flags(selection->only->v[i]) & flags)
-			return true;
+	for (size_t i = 0; i < selection->only->n; i++) {
+		const char *glob = selection->only->v[i];
+		size_t length = strcspn(glob, ".*?[");
+
+		for (size_t k = 0; k < suite->ncases; k++)
+			if ((suite->cases[k]->family_flags & flags) && strlen(suite->cases[k]->family) == length &&
+			    memcmp(suite->cases[k]->family, glob, length) == 0 &&
+			    (cf_family_flags(glob) & flags || fnmatch(glob, suite->cases[k]->id, 0) == 0))
+				return true;
+	}
 	return false;
 }

@@ -8,9 +8,11 @@ start --port 0 --mutant records.crc-unchecked || exit 1
 for id in records.mine acme.mine; do
 	jq --arg id $id '.id = $id' conformance/cases/records/crc.mismatch.json >"$dir/$id.json"
 done
+jq '.id = "records.delivery" | .requirements |= ["produce.delivery"] + .' conformance/cases/records/crc.mismatch.json \
+	>"$dir/delivery.mine.json"
 only_cases sanity/target.json 'produce/codec.*' produce/topics.json produce.table.json
 cp "$dir"/*.mine.json "$KASSAY_DATA/cases"
-for id in records.mine acme.mine; do
+for id in records.mine acme.mine records.delivery; do
 	expect 1 "$id detects the mutant" "$c" run -b "$bootstrap" --only $id
 	says 'Does it reject what it must'
 	says 'invalid records .*(fail|FAIL|NO)'
