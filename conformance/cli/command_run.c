@@ -437,8 +437,9 @@ static int prepare(struct cf_run_session *session)
 		status = cf_setup_options(&session->setup, &given.target, PROGRAM);
 	if (status)
 		return status;
-	session->setup.profile.tests_durability = cf_names_family(&selection, &session->setup.suite, CF_FAMILY_DURABILITY) ||
-						  cf_mentions(given.required, "durability");
+	session->setup.profile.tests_durability =
+		cf_names_family(&selection, &session->setup.suite, CF_FAMILY_DURABILITY) ||
+		cf_mentions(given.required, "durability");
 	if (given.policy && err.code == KT_OK)
 		cf_rules_install(&session->rules, given.policy, &session->setup.suite, &session->setup.profile, &err);
 	if (!given.out && given.formats.n > 1)

@@ -239,8 +239,8 @@ static void take_load(struct lg_cost_spec *spec)
 		spec->workload.connections = given.connections;
 	if (given.nrates > 0)
 		spec->rate = given.rates[0];
-	spec->rate_is_default = spec->rate == 0 &&
-				(!given.workload || spec->workload.is_relative || lg_workload_is_built_in(given.workload));
+	spec->rate_is_default = spec->rate == 0 && (!given.workload || spec->workload.is_relative ||
+						    lg_workload_is_built_in(given.workload));
 	if (spec->rate == 0 && !spec->workload.is_relative)
 		spec->rate = spec->workload.rate;
 	if (spec->rate == 0)

@@ -294,7 +294,8 @@ static int make_plan(struct kt_err *err)
 	plan.phases = &phase;
 	plan.nphases = 1;
 	if ((given.workload ? add_workload(err) : add_topic(err)) ||
-	    lg_rate_resolve(phase.workload, &phase.rate.from, err) || lg_rate_resolve(phase.workload, &phase.rate.to, err))
+	    lg_rate_resolve(phase.workload, &phase.rate.from, err) ||
+	    lg_rate_resolve(phase.workload, &phase.rate.to, err))
 		return err->code;
 	if (given.size && given.records.files.values)
 		return kt_fail(err, KT_EUSAGE, "--size cannot be combined with --payload-file");

@@ -123,7 +123,8 @@ static void add_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
 			"the brokers' processes. A proxy's own CPU time is never counted"));
 	if (fabs(cost->yield - 1) > 0.1)
 		json_array_append_new(cost->notes, json_sprintf("with the requests that follow the data, the baseline "
-			"(A) served %.0f requests/s; the figures per request use this count", cost->rate * cost->yield));
+			"(A) served %.0f requests/s; the figures per request use this count",
+			cost->rate * cost->yield));
 	if (!workload->name)
 		json_array_append_new(cost->notes, json_string("only one kind of request was measured; use --workload "
 			"mixed to also cover other APIs, many clients and topics, and consumer groups"));

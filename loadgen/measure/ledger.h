@@ -162,7 +162,8 @@ const struct lg_extents *lg_ledger_extents(const struct lg_ledger *ledger, int32
 enum lg_absence { LG_LOST, LG_EXPIRED, LG_COMPACTED, LG_LOST_WITH_LEADER };
 /* extent is NULL if no offset was acknowledged for the record. */
 typedef enum lg_absence lg_absence_fn(void *arg, int64_t sequence, const struct lg_extent *extent);
-/* After the final read: asks, in sequence order, why each record that should be in the log is missing. One that may be unreplicated loses its acknowledged offset too. */
+/* After the final read: asks, in sequence order, why each record that should be in the log is missing. One that may be
+ * unreplicated loses its acknowledged offset. */
 void lg_ledger_explain(struct lg_ledger *ledger, int32_t partition, lg_absence_fn *explain, void *arg);
 
 /* Visits the acknowledged offset of each aborted record that a consumer received. */

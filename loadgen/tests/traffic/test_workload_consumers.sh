@@ -1,5 +1,6 @@
 #!/bin/bash
 # A workload's consumers: what they send, and the faults that only they meet, under both group protocols.
+# shellcheck disable=SC2016 # the variables of steps
 cd "$(dirname "$0")/../../.." || exit 2
 . fixtures/tests/checks.sh
 . loadgen/tests/traffic/workloads.sh
@@ -41,9 +42,10 @@ for protocol in classic consumer; do
 	rules '{"match": {"api": "Heartbeat", "nth": 20}, "action": {"error": "UNKNOWN_MEMBER_ID"}}' \
 		'{"match": {"api": "ConsumerGroupHeartbeat", "nth": 60}, "action": {"error": "FENCED_MEMBER_EPOCH"}}' \
 		'{"match": {"api": "OffsetCommit"}, "action": {"delay": 1}}'
-	jq '.consumers[0].heartbeatIntervalMs = 20' "$workload" >"$dir/beating.json" && mv "$dir/beating.json" "$workload"
+	jq '.consumers[0].heartbeatIntervalMs = 20' "$workload" >"$dir/beating.json"
+	mv "$dir/beating.json" "$workload"
 	expect 0 "$protocol: a lost membership, and restarts" during 'hits 1 40
-		for node in 1 2 3; do event "{\"restartNode\": {\"node\": $node}}"; done; hits 1 80'
+		for node in 1 2 3; do event "{restartNode: {node: $node}}"; done; hits 1 80'
 	holds "$result" '.phases[0] | .workload.consumers[0].records == 2 * .total.read'
 	leaves_nothing
 done
@@ -66,7 +68,8 @@ says 'consumers starved'
 rules "{\"match\": {$fetches}, \"action\": {\"hold\": true}}"
 expect 4 'a silent broker, before the timeout' produce --drain-timeout 0.2
 says '^inconclusive: consumers were still waiting'
-describe 'topics: [{partitions: 3}], producers: [{rate: 100, acks: "1"}], consumers: [{maxWaitMs: 0, fetchIntervalMs: 10}]'
+describe 'topics: [{partitions: 3}], producers: [{rate: 100, acks: "1"}],
+	consumers: [{maxWaitMs: 0, fetchIntervalMs: 10}]'
 expect 4 'the same for fetches that do not wait, and acks=1' produce --allow-errors retriable --drain-timeout 0.2
 says '^inconclusive: consumers were still waiting'
 rules "{\"match\": {$fetches}, \"action\": {\"error\": \"KAFKA_STORAGE_ERROR\"}}"
@@ -76,16 +79,17 @@ expect 1 'errors instead of records with acks=1' produce --allow-errors retriabl
 describe 'producers: [{rate: 100}], consumers: [{commitIntervalMs: 20}]'
 rules '{"match": {"api": "OffsetCommit"}, "action": {"delay": 0}}'
 expect 1 "a commit that is lost with its coordinator" during 'hits 1 5
-	curl -fsS -X PUT '"$control"'/v1/rules/2 -d "{\"match\": {\"api\": \"OffsetFetch\", \"times\": 4},
+	curl -fsS -X PUT $control/v1/rules/2 -d "{\"match\": {\"api\": \"OffsetFetch\", \"times\": 4},
 		\"action\": {\"set\": {\"groups.topics.partitions.committedOffset\": -1}}}"
-	node=$(curl -fsS "'"$control"'/v1/requests?api=OffsetCommit" | jq ".[-1].node % 3 + 1")
-	event "{\"moveCoordinator\": {\"group\": ${topic%0\"}group-0\", \"node\": $node}}"; hits 2 4; hits 1 150'
+	node=$(curl -fsS "$control/v1/requests?api=OffsetCommit" | jq ".[-1].node % 3 + 1")
+	event "{moveCoordinator: {group: (\$prefix + \"-group-0\"), node: $node}}"; hits 2 4; hits 1 150'
 says 'wrong committed offset; group .* but OffsetFetch returns -1'
 rules
 
 for rate in 0.1x 0; do
 	describe 'topics: [{count: 6}], producers: [{rate: 1000, size: 1000}],
-		consumers: [{groups: 6, topicsPerGroup: 1}, {maxWaitMs: 0, sessions: false, fetchIntervalMs: 20}, {delay: 0.1}]'
+		consumers: [{groups: 6, topicsPerGroup: 1}, {maxWaitMs: 0, sessions: false, fetchIntervalMs: 20},
+			{delay: 0.1}]'
 	expect '0 4' "each byte once at the rate $rate" produce --rate $rate -d 0.2
 	holds "$result" '.violations == 0 and (.phases[0].workload | .batchBytes as $written |
 		all(.consumers[]; .bytes / $written | . > 0.95 and . < 1.05) and .consumers[2].maxLag > 0)'

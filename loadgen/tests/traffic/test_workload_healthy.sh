@@ -18,11 +18,12 @@ events() {
 		node=$((RANDOM % 3 + 1))
 		echo "hits 1 $((i * 30))"
 		case $((RANDOM % 5)) in
-		0) echo "event '{\"restartNode\": {\"node\": $node}}'" ;;
-		1) echo "event \"{\\\"moveLeader\\\": {\\\"topic\\\": \$topic, \\\"partition\\\": $((i % 3)), \\\"node\\\": $node}}\"" ;;
-		2) echo "event \"{\\\"moveCoordinator\\\": {\\\"group\\\": \${topic%0\\\"}group-$i\\\", \\\"node\\\": $node}}\" || :" ;;
-		3) echo "event '{\"stopNode\": {\"node\": $node}}'; hits 1 $((i * 30 + 10)); event '{\"startNode\": {\"node\": $node}}'" ;;
-		4) echo "event \"{\\\"rebalance\\\": {\\\"group\\\": \${topic%0\\\"}group-$((3 + i % 2))\\\"}}\" || :" ;;
+		0) echo "event '{restartNode: {node: $node}}'" ;;
+		1) echo "event '{moveLeader: {\$topic, partition: $((i % 3)), node: $node}}'" ;;
+		2) echo "event '{moveCoordinator: {group: (\$prefix + \"-group-$((i - 1))\"), node: $node}}'" ;;
+		3) echo "event '{stopNode: {node: $node}}'; hits 1 $((i * 30 + 10))
+			event '{startNode: {node: $node}}'" ;;
+		4) echo "event '{rebalance: {group: (\$prefix + \"-group-$((3 + i % 2))\")}}' || :" ;;
 		esac
 	done
 	echo 'hits 1 400'

@@ -1,5 +1,6 @@
 #!/bin/bash
 # A workload's producers: retries, order, losses by acks, missed rates, and connections of their own.
+# shellcheck disable=SC2016 # the variables of steps
 cd "$(dirname "$0")/../../.." || exit 2
 . fixtures/tests/checks.sh
 . loadgen/tests/traffic/workloads.sh
@@ -14,7 +15,8 @@ for producer in '{clients: 2}' '{clients: 2, transactions: {requests: 2, offsets
 	for action in '{"loseResponse": true}' '{"errorAfterApply": "REQUEST_TIMED_OUT"}' \
 		'{"error": "NOT_ENOUGH_REPLICAS"}'; do
 		produces "$action"
-		expect 0 "$producer retries after $action" produce --allow-errors retriable --drain-timeout "$wait_seconds"
+		expect 0 "$producer retries after $action" produce --allow-errors retriable \
+			--drain-timeout "$wait_seconds"
 		holds "$result" "$all_stored"
 	done
 done
@@ -32,7 +34,7 @@ remove_leftovers
 # The new leader lacks the first 20 records, and gives their offsets to others.
 lose() {
 	during 'hits 1 20; for node in 1 2 3; do
-		event "{\"uncleanElection\": {\"topic\": $topic, \"partition\": 0, \"node\": $node, \"truncateTo\": 0}}"
+		event "{uncleanElection: {\$topic, partition: 0, node: $node, truncateTo: 0}}"
 	done; hits 1 60'
 }
 produces '{"delay": 1}' '"clientId": "*"'
@@ -62,7 +64,8 @@ holds "$result" '.phases[0].workload | (.missed | index("slow")) and .producers[
 # The load can end only if the other clients are served while that one is held.
 describe 'producers: [{rate: 200, clients: 2}], consumers: [{heartbeatIntervalMs: 10}], metadata: 50'
 rules '{"match": {"api": "Produce", "clientId": "*-producer-0"}, "action": {"hold": true}}' \
-	'{"match": {"api": "Produce"}, "action": {"delay": 1}}' '{"match": {"api": "Heartbeat"}, "action": {"delay": 1}}'
+	'{"match": {"api": "Produce"}, "action": {"delay": 1}}' \
+	'{"match": {"api": "Heartbeat"}, "action": {"delay": 1}}'
 expect 0 'a held client holds no other' during "hits 3 1; hits 2 20; hits 1 20
 	curl -fsS -X DELETE $control/v1/rules/3"
 holds "$result" '.phases[0].workload.connections >= 4'

@@ -35,7 +35,8 @@ curl -fsS -X DELETE "$control/v1/requests" >/dev/null
 run_workers --start-at $(($(date +%s) + 1))
 holds "$dir/all.json" "[$(sum .workload.topics), $(sum .workload.clients), $(sum .workload.groups)] == [1, 8, 2] and
 	all(.total | .read > 0 and .read == .fates.acked)"
-check 'they write to one topic' control_holds 'requests?api=Produce' 'map(.request.body.topicData[].topicId) | unique | length == 1'
+check 'they write to one topic' control_holds 'requests?api=Produce' \
+	'map(.request.body.topicData[].topicId) | unique | length == 1'
 leaves_nothing
 expect 2 'more workers than producers' produce --worker 0/5 --start-at 2000000000
 says 'largest class of producers has 4 clients'

@@ -1,6 +1,5 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154,SC2016 # the variables of checks.sh, and those of a step
 # Helpers for the tests of workloads. Source this after checks.sh.
-# shellcheck disable=SC2154 # the variables of checks.sh
 workload=$dir/workload.json
 # shellcheck disable=SC2034 # for the tests
 result=$dir/out/result.json
@@ -12,16 +11,20 @@ produce() {
 	with_defaults '--rate 0.99x:1.01x -d 0.3' "$build/loadgen" produce -b "$bootstrap" --workload "$workload" \
 		--out "$dir/out" "$@"
 }
-# during COMMANDS: a load that allows retriable errors, and lasts until the shell commands have run. They can use
-# `hits RULE N` to wait, `event JSON` and `topic`, the name of the load's first topic.
+# hits RULE N: waits for so many hits.
+hits() { curl -fsS --retry 10 --retry-all-errors "$control/v1/wait" -d "{\"rule\": \"$1\", \"hits\": $2}"; }
+# event JQ: triggers an event, in which $topic and $prefix are known.
+event() { curl -fsS "$control/v1/events" -d "$(jq -n --arg topic "$topic" --arg prefix "${topic%-0}" "$1")"; }
+# during COMMANDS: a load that allows retriable errors, and lasts until the shell commands have run. They can use the
+# two functions above, and `topic`, the name of the load's first topic.
 during() {
-	cat >"$dir/step" <<-EOF
-		set -e
-		hits() { curl -fsS --retry 10 --retry-all-errors $control/v1/wait -d "{\\"rule\\": \\"\$1\\", \\"hits\\": \$2}"; }
-		event() { curl -fsS $control/v1/events -d "\$1"; }
-		topic=\$(curl -fsS $control/v1/status | jq '[.topics[].name | select(test("^kassay-loadgen-[0-9a-f]+-0\$"))][0]')
-		$1
-	EOF
+	{
+		echo "set -e; control=$control"
+		declare -f hits event
+		echo 'topic=$(curl -fsS $control/v1/status |
+			jq -r "[.topics[].name | select(test(\"^kassay-loadgen-[0-9a-f]+-0$\"))][0]")'
+		echo "$1"
+	} >"$dir/step"
 	jq -n --arg step "$dir/step" --argjson wait "$wait_seconds" '{
 		phases: [{name: "p", workload: "workload.json", duration: 3600, untilStepsDone: true,
 			allowErrors: ["retriable"], drainTimeout: $wait}],
