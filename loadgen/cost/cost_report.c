@@ -128,7 +128,7 @@ static void print_requests(const struct lg_cost_spec *spec, const struct lg_cost
 
 	describe_requests(spec, text, sizeof text);
 	lg_print_paragraph(out, "%s%s%s", spec->name ? spec->name : "", spec->name ? ": " : "", text);
-	fprintf(out, "  %.10g requests/s, %d connection%s, %d rounds, seed %lld\n", cost->rate, cost->connections,
+	fprintf(out, "  %.7g requests/s, %d connection%s, %d rounds, seed %lld\n", cost->rate, cost->connections,
 		cost->connections > 1 ? "s" : "", spec->rounds, (long long)spec->seed);
 }
 
@@ -262,7 +262,7 @@ static void append_share_of_core(const struct lg_cost *cost, char text[HEADLINE_
 	if (cost->cluster.brokers > 1 && !cost->cluster.is_fakebroker)
 		snprintf(where, sizeof where, " on the busiest broker (%d)", (int)cost->cluster.busiest);
 	snprintf(text + strlen(text), HEADLINE_SIZE - strlen(text),
-		 "; at %.10g requests/s, B adds %.2f %% of a core%s", cost->rate, 100 * cost->cluster.added_cores,
+		 "; at %.7g requests/s, B adds %.2f %% of a core%s", cost->rate, 100 * cost->cluster.added_cores,
 		 where);
 }
 

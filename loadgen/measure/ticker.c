@@ -55,7 +55,7 @@ static void show(struct lg_ticker *ticker, int64_t now)
 
 static void add_workload(struct lg_ticker *ticker, json_t *entry)
 {
-	json_int_t responses = ticker->load->responses, failures = lg_outcomes_count(&ticker->load->outcomes);
+	json_int_t responses = ticker->load->counters.operations, failures = lg_outcomes_count(&ticker->load->outcomes);
 
 	json_object_update_new(entry, json_pack("{s:I, s:I, s:I}", "responses", responses - ticker->responses,
 						"failures", failures - ticker->failures, "lag",

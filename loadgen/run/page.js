@@ -244,7 +244,8 @@ function describeWorkload({name, workload, perSecond: {askedFrom, askedTo, respo
 	const rate = value => count(Math.round(value * 10) / 10);
 	const asked = askedFrom + askedTo === 0 ? 'at full speed' :
 		`at a requested ${rate(askedFrom)}${askedTo === askedFrom ? '' : ' to ' + rate(askedTo)} requests/s`;
-	return `Phase ${name}: workload ${workload.name} ${asked}; ${rate(responses)} requests/s got a response. ` +
+	return `Phase ${name}: workload ${workload.name} ${asked}; ${rate(responses)} requests/s of that rate were reached, and ` +
+		`${count(workload.responses)} requests got a response, with those that follow the data. ` +
 		['clients', 'topics', 'partitions', 'groups', 'connections'].map(key => `${key} ${count(workload[key])}`)
 			.join(', ').replace(/^c/, 'C') + '.';
 }

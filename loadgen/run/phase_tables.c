@@ -51,7 +51,7 @@ static void add_load(json_t *tables, const json_t *phase)
 		lg_table_cell(table, "workload %s", lg_string(workload, "name"));
 	else
 		lg_table_cell(table, "topic %s, engine %s", lg_string(phase, "topic"), lg_string(phase, "engine"));
-	lg_table_cell(table, "%s/s", workload ? "requests" : "records");
+	lg_table_cell(table, "%s/s", workload ? "the workload's requests" : "records");
 	add_asked_rate(table, lg_number(rates, "askedFrom"), lg_number(rates, "askedTo"));
 	lg_table_cell(table, "%.1f", lg_number(rates, workload ? "responses" : "acked"));
 	lg_table_cell(table, "%.1f", lg_number(phase, "unavailableSeconds"));

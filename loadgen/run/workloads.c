@@ -88,9 +88,13 @@ static void check_health(struct lg_run *run, const char *phase, const struct lg_
 			lg_run_doubt(run, "the last %lld %s requests of phase %s all failed",
 				     (long long)traffic->health[api].streak, kw_api_name(lg_api_keys[api]), phase);
 	for (group = traffic->groups; group < traffic->groups + traffic->workload->totals.groups; group++)
-		if (lg_health_is_broken(&group->commits) || lg_health_is_broken(&group->heartbeats))
-			lg_run_doubt(run, "the last commits or heartbeats of group %s in phase %s all failed",
-				     group->id, phase);
+		for (const struct lg_consumer *it = group->members; it < group->members + group->nmembers; it++)
+			if (lg_health_of_client_is_broken(&it->commits) ||
+			    lg_health_of_client_is_broken(&it->heartbeats))
+				lg_run_doubt(
+					run,
+					"the last commits or heartbeats of a member of group %s in phase %s all failed",
+					group->id, phase);
 	if (traffic->load->starvation[0])
 		lg_run_doubt(run, "consumers were still waiting when phase %s ended: %s", phase,
 			     traffic->load->starvation);
@@ -155,7 +159,7 @@ static bool has_failed_verification(const struct lg_run *run, int phase)
 	if (!load->started)
 		return false;
 	lg_run_tally(run, phase, -1, &tally);
-	violations = lg_tally_violations(&tally, &load->guarantee);
+	violations = lg_tally_violations(&tally, &load->guarantee) + load->wrong_commits + load->starved;
 	for (const struct lg_run_topic *topic = run->topics; log && topic < run->topics + run->ntopics; topic++)
 		for (int32_t p = 0; p < topic->npartitions; p++, log++)
 			violations += topic->owner == load ? lg_log_violations(log) : 0;

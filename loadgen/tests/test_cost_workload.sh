@@ -67,9 +67,10 @@ holds "$result" '.apis.Metadata.p50.bNs > 5000000'
 check 'they ask for all topics' control_holds 'requests?api=Metadata' \
 	'any(.request | .body.topics == null and (.header.clientId | test("producer")))'
 
-# One client with a large share completes several cycles, also on a slow machine.
+# One client with a high rate completes several cycles, also on a slow machine.
 jq 'del(.rate) | .reconnectEvery = 20 | .topics[0].count = 4 |
-	(.producers[2], .rebalances) += {clients: 1, rate: 2000}' fixtures/scenarios/workload-churn.json >"$dir/churn.json"
+	(.producers[2], .rebalances) += {clients: 1, rate: 2000}' \
+	fixtures/scenarios/workload-churn.json >"$dir/churn.json"
 expect 0 'transactions, rebalances and new connections' cost --workload "$dir/churn.json" --observer NoOpObserver
 saw() { check "$1 with $2" control_holds "requests?api=$1" "any(.response.body.errorCode == 0 and (.request | $2))"; }
 saw EndTxn .body.committed

@@ -159,6 +159,7 @@ struct lg_consumer {
 	int wrong_reads;			  /* of its offsets, in a row */
 	struct lg_exchange_queue held_commits;	  /* until it has read its offsets */
 	int64_t retry_at, beat_at, beat_interval; /* beat_at is the time of the last heartbeat */
+	struct lg_health commits, heartbeats;
 
 	struct lg_reading **assigned; /* ordered by topic */
 	int32_t nassigned;
@@ -191,7 +192,6 @@ struct lg_group {
 	bool is_settled;
 	int32_t last_coordinator; /* that a lookup has found */
 	int64_t joined_at;	  /* when a member last joined */
-	struct lg_health commits, heartbeats;
 };
 
 /* ---- the schedule ---- */

@@ -267,6 +267,7 @@ static int take_error(struct lg_traffic *traffic, struct lg_exchange *exchange, 
 {
 	take_failure(traffic, exchange, reading, 1, now);
 	if (code == KW_ERR_OFFSET_OUT_OF_RANGE) {
+		exchange->has_failed = true;
 		reading->is_out_of_range = reading->position == reading->session_offset;
 		return 0;
 	}

@@ -31,4 +31,13 @@ static inline bool lg_health_is_broken(const struct lg_health *health)
 	       (health->succeeded == 0 || (health->last_at - health->first_at) / 1000000 >= LG_BROKEN_MS);
 }
 
+/* One client sends few requests, so a shorter streak counts if it has lasted. */
+static inline bool lg_health_of_client_is_broken(const struct lg_health *health)
+{
+	enum { STREAK = 3 };
+
+	return lg_health_is_broken(health) ||
+	       (health->streak >= STREAK && (health->last_at - health->first_at) / 1000000 >= LG_BROKEN_MS);
+}
+
 #endif

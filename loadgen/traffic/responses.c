@@ -25,12 +25,11 @@ bool lg_traffic_follow_role(struct lg_traffic *traffic, const struct lg_exchange
 	return lg_roles_heed(&traffic->roles, holder_of(traffic, exchange, slot), exchange->node, code);
 }
 
-/* A consumer gets over a lost membership or position as over a retriable error. */
+/* A consumer gets over a lost membership as over a retriable error. */
 static bool is_recoverable(int code)
 {
 	return code == KW_ERR_UNKNOWN_MEMBER_ID || code == KW_ERR_ILLEGAL_GENERATION ||
-	       code == KW_ERR_REBALANCE_IN_PROGRESS || code == KW_ERR_FENCED_MEMBER_EPOCH ||
-	       code == KW_ERR_OFFSET_OUT_OF_RANGE;
+	       code == KW_ERR_REBALANCE_IN_PROGRESS || code == KW_ERR_FENCED_MEMBER_EPOCH;
 }
 
 int lg_traffic_complain(struct lg_traffic *traffic, struct lg_exchange *exchange, int32_t slot, int code,
@@ -92,13 +91,13 @@ int lg_traffic_count(struct lg_traffic *traffic, const struct lg_exchange *excha
 static void count_end(struct lg_traffic *traffic, const struct lg_exchange *exchange, int64_t now)
 {
 	struct lg_broker_stats *broker = exchange->sent ? lg_traffic_broker(traffic, exchange->node) : NULL;
-	struct lg_group *group = exchange->client->consumer ? exchange->client->consumer->group : NULL;
+	struct lg_consumer *member = exchange->client->consumer;
 
 	lg_health_note(&traffic->health[exchange->api], exchange->has_failed, now);
-	if (group && exchange->api == LG_COMMIT)
-		lg_health_note(&group->commits, exchange->has_failed, now);
-	if (group && (exchange->api == LG_HEARTBEAT || exchange->api == LG_GROUP_HEARTBEAT))
-		lg_health_note(&group->heartbeats, exchange->has_failed, now);
+	if (member && exchange->api == LG_COMMIT)
+		lg_health_note(&member->commits, exchange->has_failed, now);
+	if (member && (exchange->api == LG_HEARTBEAT || exchange->api == LG_GROUP_HEARTBEAT))
+		lg_health_note(&member->heartbeats, exchange->has_failed, now);
 	if (broker) {
 		traffic->load->counters.operations++;
 		broker->requests++;

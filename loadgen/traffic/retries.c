@@ -337,11 +337,17 @@ static void drop_retries(struct lg_traffic *traffic, struct lg_stream *stream)
 	}
 }
 
+/* In a drain, the time before the first attempt counts too, or each held request would prolong it by the limit. */
+static bool is_overdue(const struct lg_traffic *traffic, const struct lg_batch *batch, int64_t now)
+{
+	return now - (traffic->stage == LG_RUNNING ? batch->sent : batch->intended) > LG_RETRY_LIMIT;
+}
+
 static void recover(struct lg_traffic *traffic, struct lg_stream *stream, int64_t now)
 {
 	if (stream->in_flight > 0 || stream->is_resending)
 		return;
-	if (stream->has_hole || (stream->retries && now - stream->retries->intended > LG_RETRY_LIMIT)) {
+	if (stream->has_hole || (stream->retries && is_overdue(traffic, stream->retries, now))) {
 		drop_retries(traffic, stream);
 		stream->has_hole = stream->has_ack = false;
 		stream->epoch = (int16_t)MIN(stream->epoch + 1, INT16_MAX);

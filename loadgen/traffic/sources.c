@@ -7,7 +7,8 @@
 
 #include "loadgen/traffic/internal.h"
 
-/* A drain serves no deferred arrival that is older. */
+/* An older arrival is left out, so that its request has most of its timeout left, and so that a drain ends soon. */
+#define DEFERRAL (10 * LG_SECOND)
 #define DEFERRAL_IN_DRAIN LG_SECOND
 
 /* ---- creating ---- */
@@ -233,7 +234,7 @@ void lg_source_resume(struct lg_traffic *traffic, struct lg_client *client, int6
 	while (source->ndeferred > 0) {
 		int64_t intended = source->deferred[source->first_deferred];
 		bool is_dropped = traffic->stage > LG_DRAINING ||
-				  (traffic->stage == LG_DRAINING && now - intended > DEFERRAL_IN_DRAIN);
+				  now - intended > (traffic->stage == LG_DRAINING ? DEFERRAL_IN_DRAIN : DEFERRAL);
 
 		if (!is_dropped && !source->start(traffic, source, client, intended))
 			return;

@@ -325,9 +325,12 @@ static int put(struct lg_feed *feed, struct lg_exchange *exchange, const int16_t
 
 static void count_sent(struct lg_feed *feed, struct lg_exchange *first)
 {
-	struct lg_load *load = lg_traffic_of(feed)->load;
+	struct lg_traffic *traffic = lg_traffic_of(feed);
+	struct lg_load *load = traffic->load;
 
-	for (const struct lg_exchange *exchange = first; load && exchange; exchange = exchange->next) {
+	for (struct lg_exchange *exchange = first; load && exchange; exchange = exchange->next) {
+		if (traffic->window.rate == 0) /* without a rate, a request is due when it can be sent */
+			exchange->intended = exchange->sent;
 		if (!exchange->source)
 			continue;
 		lg_meter_sent(&load->meter, exchange->intended, exchange->sent, 1);

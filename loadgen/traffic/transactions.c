@@ -250,7 +250,7 @@ static int take(struct lg_traffic *traffic, struct lg_exchange *exchange, const 
 		return 0;
 	}
 	exchange->has_failed = true;
-	producer->retry_at = now + LG_SHORT_PAUSE;
+	producer->retry_at = now + (producer->step == LG_INITIALIZING ? LG_RETRY_PAUSE : LG_SHORT_PAUSE);
 	/* Another producer may have shortened the timeout since this request was sent. */
 	if (code == KW_ERR_CONCURRENT_TRANSACTIONS ||
 	    (code == KW_ERR_INVALID_TRANSACTION_TIMEOUT &&

@@ -14,6 +14,8 @@ static void convert_producers(struct kt_obj *obj, struct lg_workload *workload)
 	struct lg_producer_class *class = lg_add_producer_class(workload);
 	const struct lg_topic_class *topics = workload->topics;
 
+	if (kt_obj_any(obj, "rate"))
+		kt_obj_fail(obj, "rate", KT_EUSAGE, "a file whose classes have rates needs \"format\": 2");
 	kt_obj_need(obj, "share", NULL);
 	kt_obj_real(obj, "share", 0, SHARE_MAX, &class->rate);
 	kt_obj_int(obj, "clients", 1, KW_WORKLOAD_CLIENTS, &class->clients);

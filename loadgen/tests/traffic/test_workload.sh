@@ -84,9 +84,10 @@ broken 'DescribeConfigs requests of phase produce all failed' \
 	'{"match": {"api": "DescribeConfigs", "clientId": "kassay-loadgen-*"},
 	"action": {"error": "REQUEST_TIMED_OUT"}}'
 holds "$result" '.phases[0].workload | .failed.DescribeConfigs == .apis.DescribeConfigs.count'
-jq -n '{producers: [{share: 1}], consumers: [{groups: 2, fetch: 4, commit: 4, heartbeat: 0}]}' >"$dir/parts.json"
-broken 'commits or heartbeats of group .*-1 in phase' \
-	'{"match": {"api": "OffsetCommit", "group": "*-1"}, "action": {"error": "REQUEST_TIMED_OUT"}}'
+jq -n '{producers: [{share: 1}], partitions: 2,
+	consumers: [{groups: 2, members: 2, fetch: 4, commit: 4, heartbeat: 0}]}' >"$dir/parts.json"
+broken 'commits or heartbeats of a member of group .*-1 in phase' \
+	'{"match": {"api": "OffsetCommit", "clientId": "*-consumer-3"}, "action": {"error": "REQUEST_TIMED_OUT"}}'
 jq -n '{producers: [{share: 1}], consumers: [{fetch: 0, heartbeat: 1}]}' >"$dir/parts.json"
 ! thorough || drain=3 broken 'had not formed again' \
 	'{"match": {"api": "Heartbeat"}, "action": {"error": "UNKNOWN_MEMBER_ID"}}' \
@@ -170,6 +171,7 @@ topics: [{partitions: 2, weights: [1]}]|one number for each of the 2 partitions
 topics: [{name: "a"}, {name: "a"}]|is named "a" too
 topics: [{partitions: 2}, {}], consumers: [{topicsPerGroup: 1, members: 2}]|must not exceed 1
 format: 1, topics: [{}]|needs "format": 2
+format: 1, producers: [{rate: 1}]|needs "format": 2
 format: 3|format
 EOF
 

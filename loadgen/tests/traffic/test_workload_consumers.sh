@@ -38,6 +38,7 @@ for protocol in classic consumer; do
 		--drain-timeout "$(thorough && echo 10 || echo 2)"
 	says 'consumers starved in [0-9]+ partitions?; group .* got no record of'
 	holds "$result" '.phases[0].workload.consumers[0].unavailableSeconds > 1'
+	remove_leftovers
 
 	rules '{"match": {"api": "Heartbeat", "nth": 20}, "action": {"error": "UNKNOWN_MEMBER_ID"}}' \
 		'{"match": {"api": "ConsumerGroupHeartbeat", "nth": 60}, "action": {"error": "FENCED_MEMBER_EPOCH"}}' \
@@ -62,6 +63,9 @@ check 'and closes its sessions' control_holds 'requests?api=Fetch' "$own"' |
 	map(select(.sessionEpoch == -1 and .sessionId != 0)) | length == 3'
 rules "{\"match\": {$fetches, \"nth\": 4}, \"action\": {\"set\": {\"errorCode\": 70}}}"
 expect 0 'an evicted session is no error' produce
+rules "{\"match\": {$fetches, \"nth\": 4}, \"action\": {\"error\": \"OFFSET_OUT_OF_RANGE\"}}"
+expect 1 'an offset that is wrongly out of range' produce --allow-errors retriable -d 1
+says 'unexpected result .* OFFSET_OUT_OF_RANGE'
 rules "{\"match\": {$fetches}, \"action\": {\"set\": {\"responses.partitions.records\": null}}}"
 expect 1 'responses without the records that they announce' produce --drain-timeout 2
 says 'consumers starved'
@@ -74,6 +78,7 @@ expect 4 'the same for fetches that do not wait, and acks=1' produce --allow-err
 says '^inconclusive: consumers were still waiting'
 rules "{\"match\": {$fetches}, \"action\": {\"error\": \"KAFKA_STORAGE_ERROR\"}}"
 expect 1 'errors instead of records with acks=1' produce --allow-errors retriable --drain-timeout 2
+remove_leftovers
 
 # The new coordinator's first four responses lack the offset, which the next commit then replaces.
 describe 'producers: [{rate: 100}], consumers: [{commitIntervalMs: 20}]'
