@@ -75,4 +75,18 @@ describe 'topics: [{partitions: 3}], connections: 12, producers: [{rate: 500, cl
 expect 0 'clients share connections above a limit' produce
 holds "$result" '.phases[0].workload.connections | . >= 7 and . <= 12'
 
+start --port 0 --release 3.9 --set group.initial.rebalance.delay.ms=0 --set listeners=SASL_PLAINTEXT://:0 \
+	--set sasl.enabled.mechanisms=SCRAM-SHA-512 --add-scram 'SCRAM-SHA-512=[name=alice,password=secret]' \
+	--set connections.max.reauth.ms=2000 || exit 1
+printf '%s\n' security.protocol=SASL_PLAINTEXT sasl.mechanism=SCRAM-SHA-512 \
+	'sasl.jaas.config=ScramLoginModule required username="alice" password="secret";' >"$dir/login"
+describe 'topics: [{partitions: 2}], producers: [{rate: 100, partitionsPerTopic: 2, transactions: {offsets: true}}]'
+expect 0 'transactions before KIP-890' produce --command-config "$dir/login" --allow-errors retriable
+holds "$result" '.phases[0].workload.apis | .AddPartitionsToTxn.count > 0 and .AddOffsetsToTxn.count > 0'
+describe 'producers: [{rate: 200, clients: 2}]'
+rules '{"match": {"api": "SaslHandshake", "clientId": "*-producer-0", "nth": 2}, "action": {"hold": true}}'
+expect 0 "the renewal of one client's session holds no other" during "hits 1 1
+	curl -fsS -X PUT \$control/v1/rules/2 -d '{\"match\": {\"api\": \"Produce\"}, \"action\": {\"delay\": 0}}'
+	hits 2 20; curl -fsS \$control/v1/release -d '{\"rule\": \"1\"}'" --command-config "$dir/login"
+
 finish

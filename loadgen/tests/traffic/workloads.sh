@@ -15,8 +15,8 @@ produce() {
 hits() { curl -fsS --retry 10 --retry-all-errors "$control/v1/wait" -d "{\"rule\": \"$1\", \"hits\": $2}"; }
 # event JQ: triggers an event, in which $topic and $prefix are known.
 event() { curl -fsS "$control/v1/events" -d "$(jq -n --arg topic "$topic" --arg prefix "${topic%-0}" "$1")"; }
-# during COMMANDS: a load that allows retriable errors, and lasts until the shell commands have run. They can use the
-# two functions above, and `topic`, the name of the load's first topic.
+# during COMMANDS [OPTION...]: a load that allows retriable errors, and lasts until the shell commands have run. They
+# can use the two functions above, and `topic`, the name of the load's first topic.
 during() {
 	{
 		echo "set -e; control=$control"
@@ -29,7 +29,7 @@ during() {
 		phases: [{name: "p", workload: "workload.json", duration: 3600, untilStepsDone: true,
 			allowErrors: ["retriable"], drainTimeout: $wait}],
 		steps: [{at: 0, exec: {argv: ["bash", $step]}}]}' >"$dir/during.json"
-	"$build/loadgen" run "$dir/during.json" -b "$bootstrap" --allow-exec --out "$dir/out"
+	"$build/loadgen" run "$dir/during.json" -b "$bootstrap" --allow-exec --out "$dir/out" "${@:2}"
 }
 # The findings that are not 0.
 # shellcheck disable=SC2034 # for the tests
