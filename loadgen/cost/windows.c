@@ -438,10 +438,10 @@ static void compare_apis(const struct experiment *experiment, struct kt_err *err
 
 static json_t *window_json(const struct experiment *experiment, int role, const struct lg_window *window)
 {
+	double requests = (double)window->requests * lg_ruler_yield(experiment->ruler, window->rate > 0);
 	json_t *json =
 		json_pack("{s:s, s:f, s:I}", "variant", role == LG_B ? "B" : "A", "at",
-			  (double)(window->began - experiment->began) / 1e9, "requests", (json_int_t)window->requests);
-	double requests = (double)window->requests * lg_ruler_yield(experiment->ruler, window->rate > 0);
+			  (double)(window->began - experiment->began) / 1e9, "requests", (json_int_t)llround(requests));
 
 	if (window->rate == 0) {
 		json_object_set_new(json, "throughput", json_real(requests * 1e9 / (double)window->wall));
@@ -486,7 +486,8 @@ static json_t *details_json(const struct experiment *experiment, struct kt_err *
 					      window_json(experiment, role, &experiment->rounds[i].saturated[role]));
 		}
 	}
-	return json_pack("{s:f, s:i, s:i, s:f, s:o, s:{s:o, s:o}}", "rate", experiment->ruler->rate, "connections",
+	return json_pack("{s:f, s:f, s:i, s:i, s:f, s:o, s:{s:o, s:o}}", "rate", experiment->ruler->rate, "servedRate",
+			 experiment->ruler->rate * experiment->cost->yield, "connections",
 			 experiment->ruler->connections, "rounds", (int)experiment->n, "window", experiment->window,
 			 "windows", windows, "latencyNs", "a", latency_json(experiment, LG_A, err), "b",
 			 latency_json(experiment, LG_B, err));

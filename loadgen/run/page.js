@@ -204,8 +204,8 @@ const hasMember = (phases, member) => allSeconds(phases).some(s => member in s);
 // The response times of a workload are not only those of its writes.
 function measuredRequests(phases) {
 	const workloads = phases.filter(p => p.workload).length;
-	return workloads === 0 ? 'writes' : workloads === phases.length ? 'all APIs, without Fetch requests that wait' :
-		"writes, or of a workload's APIs without Fetch requests that wait";
+	return workloads === 0 ? 'writes' : workloads === phases.length ? 'all scheduled requests' :
+		"writes, or of a workload's scheduled requests";
 }
 
 function renderTimeline({phases, steps, timelineOfWorstWorker}) {
@@ -286,7 +286,7 @@ function renderRun(result) {
 		failed: p => p.records.failed + p.records.unknown, aborted: p => p.total.fates?.aborted})
 		.filter(([, of]) => phases.some(of));
 	document.body.append(table(['phase', 'sent', 'acked', 'acked/s', ...outcomes.map(([name]) => name), ...findings,
-		'writes unavailable', workloads.length ? 'p99, without waiting Fetch' : 'p99'],
+		'writes unavailable', workloads.length ? 'p99 of scheduled requests' : 'p99'],
 		phases.map(p => [`${p.name} (${p.workload ? 'workload' : p.engine})`, count(p.records.sent), count(p.records.acked), number(p.perSecond.acked),
 			...outcomes.map(([, of]) => count(of(p))),
 			...findings.map(name => count(p.total[name])), number(p.unavailableSeconds) + ' s',

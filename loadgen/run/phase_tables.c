@@ -81,7 +81,7 @@ void lg_summary_tables(json_t *tables, const json_t *phase)
 	add_records(tables, phase);
 	table = lg_table_new(tables, "Response time, ms", "phase", "of", LATENCY_HEADS, NULL);
 	lg_table_row(table, lg_string(phase, "name"));
-	lg_table_cell(table, "%s", json_object_get(phase, "workload") ? "all but waiting Fetch" : "writes");
+	lg_table_cell(table, "%s", json_object_get(phase, "workload") ? "scheduled requests" : "writes");
 	add_latencies(table, json_object_get(json_object_get(phase, "latencyNs"), "response"));
 }
 

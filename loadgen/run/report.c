@@ -240,7 +240,7 @@ static void report_phase(const struct lg_run *run, int i, const json_t *result, 
 	}
 	report_counts(&phase->load, out);
 	if (phase->load.phase->workload)
-		fprintf(out, "\n  All APIs, without Fetch requests that wait\n");
+		fprintf(out, "\n  All scheduled requests, which leaves out Fetch\n");
 	lg_report_latencies(&phase->load.meter, out);
 	lg_workload_print(json, out);
 	report_outcomes(&phase->load, out);
