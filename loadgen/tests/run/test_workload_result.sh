@@ -81,7 +81,7 @@ says '^consumers\[0\] +B +classic'
 equal 'rows of one API are adjacent' "$(grep -A1 '^Produce  *A' "$dir/log" | awk '{ print $1 $2 }' | xargs)" \
 	'ProduceA ProduceB'
 equal 'only a page is written' "$(ls "$dir/both")" report.html
-shows 'both results' "$dir/both" 'Loads side by side.*<td class="text">B</td>.*p99 response time of all APIs'
+shows 'both results' "$dir/both" 'Loads side by side.*<td class="text">B</td>.*p99 response time of all scheduled'
 
 jq '.violations = 1 | .exit = 1 | .headline = "FAILED: 1 violation"' "$dir/one/result.json" >"$dir/failed.json"
 expect 0 'a failed load is no verdict' "$build/loadgen" report "$dir/one" "$dir/failed.json" -o "$dir/both"
