@@ -34,8 +34,11 @@ struct lg_stream *lg_producer_choose(struct lg_traffic *traffic, struct lg_clien
 	int32_t nth = 0, partition = 0;
 	const struct lg_topic_class *class;
 
-	for (int32_t end = client->ntopics; end - nth > 1;)
-		*(at < firsts[(nth + end) / 2] ? &end : &nth) = (nth + end) / 2;
+	for (int32_t end = client->ntopics; end - nth > 1;) {
+		int32_t middle = (nth + end) / 2;
+
+		*(at < firsts[middle] ? &end : &nth) = middle;
+	}
 	class = traffic->topics[client->topics[nth]].class;
 	at -= firsts[nth];
 	if (!class->weights)
