@@ -23,6 +23,7 @@ struct kw_log_line {
 	bool is_shortened;  /* its middle was dropped */
 	bool is_unreadable; /* the collector has left the message out, so the text is empty */
 	uint32_t source;    /* a hash of the service, pod or process that wrote it; 0 if the log does not say */
+	const char *time;   /* a removed prefix or member with the time, as a text or as digits since 1970; or "" */
 };
 
 typedef void kw_log_line_fn(void *arg, const struct kw_log_line *line);

@@ -130,6 +130,14 @@ static bool is_source(const char *name)
 	return is_one_of(name, names);
 }
 
+static bool is_time(const char *name)
+{
+	static const char *const names[] = {"time",	  "timestamp",	 "@timestamp",		 "ts",
+					    "timeMillis", "epochSecond", "__REALTIME_TIMESTAMP", NULL};
+
+	return is_one_of(name, names);
+}
+
 static bool is_detail(const char *name)
 {
 	static const char *const parts[] = {"err", "exc", "stack", "trace", "throw", "cause", "reason", "message"};
@@ -162,7 +170,7 @@ static const char *part_of_place(const char *name)
 
 struct members {
 	struct kw_log_buffer *message, *details;
-	char *level;
+	char *level, *time;
 	char place[4 * PREFIX_MAX]; /* the members topic, partition and offset, as text */
 	bool has_topic;
 	int depth, place_depth; /* of objects; the latter is that of the place, or -1 once its object has ended */
@@ -214,6 +222,12 @@ static void add_member(struct members *all, const char *name, const char *p, con
 
 	if (part) {
 		add_to_place(all, part, p, n);
+	} else if (is_time(name)) {
+		snprintf(all->time, KW_LOG_TIME_SIZE, "%.*s", (int)MIN(n, KW_LOG_TIME_SIZE), p);
+	} else if (strcmp(name, "nanoOfSecond") == 0) {
+		size_t at = strlen(all->time);
+
+		snprintf(all->time + at, KW_LOG_TIME_SIZE - at, "%09ld", strtol(p, NULL, 10));
 	} else if (p[-1] != '"') {
 		return;
 	} else if (is_source(name)) {
@@ -351,8 +365,9 @@ static void note_source(struct kw_log_unwrapper *unwrapper, const char *prefix, 
 /* A text of NULL is unreadable. */
 static void give(struct kw_log_unwrapper *unwrapper, char *text, bool is_shortened)
 {
-	unwrapper->fn(unwrapper->arg, &(struct kw_log_line){text ? text : (char[]){""}, unwrapper->number,
-							    unwrapper->level, is_shortened, !text, unwrapper->source});
+	unwrapper->fn(unwrapper->arg,
+		      &(struct kw_log_line){text ? text : (char[]){""}, unwrapper->number, unwrapper->level,
+					    is_shortened, !text, unwrapper->source, unwrapper->time});
 	*unwrapper->level = '\0';
 }
 
@@ -364,6 +379,8 @@ static void unwrap(struct kw_log_unwrapper *unwrapper, char *text, bool is_short
 		bool is_part = ends_with(text, n, " P "), is_last = ends_with(text, n, " F ");
 
 		note_source(unwrapper, text, n);
+		if (memchr(text, ':', n))
+			snprintf(unwrapper->time, sizeof unwrapper->time, "%.*s", (int)n, text);
 		text += n;
 		if (depth == 0 && (is_part || is_last)) {
 			add_part(unwrapper, text, is_last, is_shortened, 1);
@@ -380,6 +397,7 @@ static void unwrap(struct kw_log_unwrapper *unwrapper, char *text, bool is_short
 	struct members members = {.message = message,
 				  .details = &unwrapper->details,
 				  .level = unwrapper->level,
+				  .time = unwrapper->time,
 				  .source = unwrapper->source};
 
 	clear(message);
@@ -401,6 +419,7 @@ void kw_log_unwrap(struct kw_log_unwrapper *unwrapper, struct kw_log_buffer *rec
 {
 	unwrapper->number = number;
 	unwrapper->source = 0;
+	*unwrapper->time = '\0';
 	if (record->n > 0)
 		unwrap(unwrapper, record->text, record->is_shortened, 0);
 	clear(record);

@@ -6,7 +6,7 @@
 
 #include "lib/wire/input/log_text.h"
 
-enum { KW_LOG_WRAPPERS_MAX = 3, KW_LOG_LEVEL_SIZE = 16 };
+enum { KW_LOG_WRAPPERS_MAX = 3, KW_LOG_LEVEL_SIZE = 16, KW_LOG_TIME_SIZE = 48 };
 
 struct kw_log_buffer {
 	size_t n;
@@ -25,6 +25,7 @@ struct kw_log_unwrapper {
 	uint64_t number;
 	uint32_t source;
 	char level[KW_LOG_LEVEL_SIZE];
+	char time[KW_LOG_TIME_SIZE];
 	struct kw_log_buffer parts; /* of a line that a container runtime has split */
 	struct kw_log_buffer messages[KW_LOG_WRAPPERS_MAX], details;
 };
