@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "conformance/base/member.h"
-#include "lib/wire/input/log_text.h"
 
 #define MARKER KW_LOGGED_REQUEST
 #define CONNECTION ",\"connection\":\""
@@ -85,7 +84,7 @@ static void read_addresses(struct cf_logged_request *request)
 	request->client_address = (struct kw_str){client, (int32_t)strcspn(client, "-")};
 }
 
-static void read_message(struct cf_request_log *log, const char *prefix, char *message)
+static void read_message(struct cf_request_log *log, const struct kw_log_line *line, char *message)
 {
 	static const char forwarded[] = "{\"isForwarded\":true";
 
@@ -99,7 +98,7 @@ static void read_message(struct cf_request_log *log, const char *prefix, char *m
 					    .version = read_int16(header, "requestApiVersion"),
 					    .header = header,
 					    .connection = parse_connection(message),
-					    .prefix = prefix,
+					    .line = line,
 					    .message = message};
 
 	log->ends_malformed = request.api < 0 || request.version < 0;
@@ -128,7 +127,7 @@ static void read_line(void *arg, const struct kw_log_line *line)
 		if (next)
 			*next = '\0';
 		log->has_dropped |= next && line->is_shortened;
-		read_message(log, line->text, marker + strlen(MARKER));
+		read_message(log, line, marker + strlen(MARKER));
 	}
 }
 

@@ -8,7 +8,7 @@
 #include <stdio.h>
 
 #include "lib/text/err.h"
-#include "lib/wire/types.h"
+#include "lib/wire/input/log_text.h"
 
 /* Valid during the call. */
 struct cf_logged_request {
@@ -16,7 +16,7 @@ struct cf_logged_request {
 	json_t *header;
 	json_t *connection;		      /* the members from "connection" on; NULL if the line was cut off */
 	struct kw_str broker, client_address; /* HOST:PORT; empty in that case */
-	const char *prefix;		      /* what the logger wrote before the message, such as the time */
+	const struct kw_log_line *line;	      /* its text is the part before the message, such as the time */
 	const char *message;		      /* JSON, whose middle may be missing */
 };
 

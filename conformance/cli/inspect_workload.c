@@ -1,22 +1,17 @@
 #include "conformance/cli/inspect_workload.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "conformance/base/member.h"
-#include "conformance/inspect/workload/draft.h"
 #include "conformance/inspect/workload/sources.h"
+#include "conformance/inspect/workload/summary.h"
 #include "conformance/pcap/related.h"
-#include "kw_messages.h"
 #include "lib/text/json.h"
 #include "lib/text/memory.h"
 #include "lib/text/opt.h"
 #include "lib/wire/input/stream.h"
 
-/* A capture or log usually ends inside a request. Only a larger part of the input skews the workload if it is missing.
- */
-enum { TOLERATED_PERCENT = 1, PERCENT = 100, SHARE_DIGITS = 7 };
+enum { RATE_DIGITS = 5 };
 
 static bool is_workload(json_t *json)
 {
@@ -78,51 +73,9 @@ static int read_inputs(struct cf_request_tally *tally, char **paths, size_t n, i
 	return err->code;
 }
 
-static void print_summary(FILE *out, const struct cf_draft *draft, const char *file)
-{
-	const struct cf_request_tally *tally = draft->tally;
-	json_t *assumption;
-	size_t i;
-
-	fprintf(out, "wrote %s: from %.0f requests of %zu client%s to %zu broker address%s\n", file, tally->requests,
-		tally->clients.n, tally->clients.n == 1 ? "" : "s", tally->brokers.n,
-		tally->brokers.n == 1 ? "" : "es");
-	if (json_object_get(draft->workload, "rate"))
-		fprintf(out, "Rate: %lld requests/s\n", (long long)cf_integer(draft->workload, "rate", 0));
-	if (tally->between_nodes > 0)
-		fprintf(out, "Left out: %" PRIu64 " requests of followers and controllers\n", tally->between_nodes);
-	if (tally->encrypted_connections > 0)
-		fprintf(out, "Left out: %" PRIu64 " TLS connections\n", tally->encrypted_connections);
-	if (tally->lost_bytes > 0)
-		fprintf(out, "Left out: %" PRIu64 " bytes that the capture has lost\n", tally->lost_bytes);
-	if (tally->unreadable > 0)
-		fprintf(out, "Left out: %" PRIu64 " requests that are cut off or malformed\n", tally->unreadable);
-	json_array_foreach (draft->assumptions, i, assumption)
-		fprintf(out, "Assumed: %s\n", json_string_value(assumption));
-}
-
-static const char *find_doubt(const struct cf_draft *draft)
-{
-	const struct cf_request_tally *tally = draft->tally;
-
-	if ((double)tally->unreadable > 1 + tally->requests * TOLERATED_PERCENT / PERCENT ||
-	    tally->lost_bytes * PERCENT > tally->captured_bytes * TOLERATED_PERCENT)
-		return "too much of the traffic is missing; capture whole packets with a large buffer "
-		       "(tcpdump -s 0 -B 65536), or give the broker's own log";
-	if (tally->encrypted_connections > 0)
-		return "the workload lacks the clients that use TLS; give the request logs instead, or capture only "
-		       "the brokers' plaintext ports";
-	if (tally->brokers.n < tally->listed_brokers)
-		return "Metadata lists brokers whose clients' requests are not in the input; add their files";
-	if (!json_object_get(draft->workload, "producers") && !json_object_get(draft->workload, "transactions"))
-		return "the input has no writes, so the workload's consumers would have nothing to read";
-	return NULL;
-}
-
 static int write_workload(const struct cf_draft *draft, const char *file, struct kt_err *err)
 {
-	const size_t flags = JSON_INDENT(2) | JSON_REAL_PRECISION(SHARE_DIGITS);
-	const char *doubt = find_doubt(draft);
+	const size_t flags = JSON_INDENT(2) | JSON_REAL_PRECISION(RATE_DIGITS);
 	bool is_stdout = strcmp(file, "-") == 0;
 	FILE *out = is_stdout ? stderr : stdout;
 
@@ -132,10 +85,8 @@ static int write_workload(const struct cf_draft *draft, const char *file, struct
 	} else if (kt_json_write(file, draft->workload, flags, err)) {
 		return kt_exit_of(err);
 	}
-	print_summary(out, draft, is_stdout ? "the workload" : file);
-	if (doubt)
-		fprintf(out, "inconclusive: %s\n", doubt);
-	return doubt ? KT_EXIT_INCOMPLETE : KT_EXIT_OK;
+	cf_print_draft(out, draft, is_stdout ? "the workload" : file);
+	return cf_print_doubts(out, draft) ? KT_EXIT_INCOMPLETE : KT_EXIT_OK;
 }
 
 int cf_inspect_to_workload(const char *file, char **paths, int n, const struct cf_pcap_filter *filter, bool merges)
@@ -148,17 +99,21 @@ int cf_inspect_to_workload(const char *file, char **paths, int n, const struct c
 	if (!cf_filter_selects_all(filter))
 		kt_fail(&err, KT_EUSAGE, "--to-workload takes all requests, so none can be selected");
 	else if (check_overwrite(file, &err) == 0 &&
-		 read_inputs(&tally, paths, (size_t)n, filter->port, merges, &err) == 0 && tally.requests > 0)
+		 read_inputs(&tally, paths, (size_t)n, filter->port, merges, &err) == 0 && tally.requests > 0) {
+		cf_request_tally_finish(&tally);
 		cf_draft_workload(&draft);
+	}
 	if (is_workload(draft.workload))
 		status = write_workload(&draft, file, &err);
+	else if (!err.code && tally.logged_at_info > 0)
+		kt_fail(&err, KT_ETYPE,
+			"no workload was written: the log has only deprecated requests; set kafka.request.logger to DEBUG");
 	else if (!err.code)
 		kt_fail(&err, KT_ETYPE,
 			"no workload was written: the input has no whole request of a producer or consumer");
 	if (err.code)
 		kt_complain("conformance inspect", &err);
-	json_decref(draft.workload);
-	json_decref(draft.assumptions);
+	cf_draft_fini(&draft);
 	cf_request_tally_fini(&tally);
 	return status;
 }

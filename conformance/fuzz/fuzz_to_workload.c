@@ -7,25 +7,28 @@
 
 FUZZ_TARGET
 
-static void check_draft(const struct cf_request_tally *tally)
+static void check_draft(struct cf_request_tally *tally)
 {
 	struct cf_draft draft = {.tally = tally};
+	json_int_t partitions = 0;
 	json_t *class;
 	size_t i;
 
+	cf_request_tally_finish(tally);
 	cf_draft_workload(&draft);
-	FUZZ_CHECK(draft.topics > 0 && draft.partitions > 0 &&
-		   draft.topics * draft.partitions <= KW_WORKLOAD_PARTITIONS);
+	json_array_foreach (json_object_get(draft.workload, "topics"), i, class)
+		partitions += cf_integer(class, "count", 0) * cf_integer(class, "partitions", 0);
+	FUZZ_CHECK(partitions <= KW_WORKLOAD_PARTITIONS && draft.groups <= KW_WORKLOAD_GROUPS);
 	FUZZ_CHECK(json_array_size(json_object_get(draft.workload, "producers")) <= KW_WORKLOAD_CLASSES);
+	FUZZ_CHECK(json_array_size(json_object_get(draft.workload, "consumers")) <= KW_WORKLOAD_CLASSES);
 	json_array_foreach (json_object_get(draft.workload, "producers"), i, class) {
-		json_int_t bytes = cf_integer(class, "topics", 0) * cf_integer(class, "partitions", 0) *
-				   cf_integer(class, "bytes", 0);
+		json_int_t bytes = cf_integer(class, "topicsPerRequest", 0) *
+				   cf_integer(class, "partitionsPerTopic", 0) * cf_integer(class, "bytes", 0);
 
 		FUZZ_CHECK(bytes > 0 && bytes <= KW_WORKLOAD_REQUEST_BYTES);
-		FUZZ_CHECK(json_real_value(json_object_get(class, "share")) > 0);
+		FUZZ_CHECK(json_real_value(json_object_get(class, "rate")) > 0);
 	}
-	json_decref(draft.workload);
-	json_decref(draft.assumptions);
+	cf_draft_fini(&draft);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)

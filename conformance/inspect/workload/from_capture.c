@@ -1,21 +1,43 @@
 /* The requests of a capture, for a workload. */
+#include <stdlib.h>
+
 #include "conformance/inspect/workload/sources.h"
-#include "conformance/pcap/message.h"
 #include "lib/text/address.h"
+#include "lib/text/memory.h"
 #include "lib/wire/batch.h"
 
-static struct cf_seen_batch describe_batch(const struct cf_record_set *set)
-{
-	struct cf_seen_batch seen = {
-		.topic = set->topic, .partition = set->partition, .bytes = (int64_t)set->bytes.n, .offset = -1};
-	struct kw_batch batch;
+enum { US_PER_MS = 1000, FORWARDING_US = 1000000, RECENT_REQUESTS = 1 << 16 };
 
-	if (set->bytes.n > 0 && kw_batch_parse(set->bytes.p, set->bytes.n, &batch, &(struct kt_err){0}) == 0 &&
-	    batch.magic == 2 && (batch.attributes & KW_A_CODEC) <= KW_ZSTD) {
-		seen.records = batch.count;
-		seen.codec = batch.attributes & KW_A_CODEC;
-	}
-	return seen;
+struct reader {
+	struct cf_request_tally *tally;
+	struct recent_request {
+		uint32_t checksum;
+		uint64_t connection; /* 0: the entry is unused */
+		int64_t time_us;
+	} recent[RECENT_REQUESTS];
+};
+
+/* A host that forwards a port has each request on two interfaces, with different addresses. The client's port and the
+ * bytes, which include the correlation id, stay the same. */
+static bool is_forwarded_copy(struct reader *reader, const struct cf_exchange *exchange)
+{
+	const struct cf_frame *frame = exchange->request;
+	uint32_t checksum = kw_crc32c(exchange->conn->ends[exchange->client].port, frame->bytes.p, frame->bytes.n);
+	struct recent_request *recent = &reader->recent[checksum % RECENT_REQUESTS];
+
+	if (recent->connection && recent->connection != exchange->conn->number && recent->checksum == checksum &&
+	    llabs(recent->time_us - frame->end.time_us) < FORWARDING_US)
+		return true;
+	*recent = (struct recent_request){checksum, exchange->conn->number, frame->end.time_us};
+	return false;
+}
+
+/* Adds the member that a request log has in place of the records. */
+static void add_sizes(struct cf_message *message)
+{
+	for (size_t i = 0; message->body && i < message->nsets; i++)
+		json_object_set_new(message->sets[i].json, CF_RECORDS_SIZE,
+				    json_integer((json_int_t)message->sets[i].bytes.n));
 }
 
 static struct kw_str client_id(struct cf_message *request, const struct cf_exchange *exchange)
@@ -33,7 +55,8 @@ static struct kw_str client_id(struct cf_message *request, const struct cf_excha
 
 static void add_exchange(void *arg, const struct cf_exchange *exchange)
 {
-	struct cf_request_tally *tally = arg;
+	struct reader *reader = arg;
+	struct cf_request_tally *tally = reader->tally;
 	char broker[KT_ADDRESS_MAX], client[KT_ADDRESS_MAX];
 	struct cf_message request, response = {0};
 
@@ -41,48 +64,51 @@ static void add_exchange(void *arg, const struct cf_exchange *exchange)
 				 (exchange->response ? exchange->response->bytes.n : 0);
 	if (!exchange->request || exchange->token)
 		return;
+	if (is_forwarded_copy(reader, exchange)) {
+		tally->forwarded++;
+		return;
+	}
 	kw_endpoint_text(&exchange->conn->ends[!exchange->client], broker);
 	kw_endpoint_text(&exchange->conn->ends[exchange->client], client);
 	cf_message_request(&request, cf_frame_content(exchange->request), NULL);
-	if (exchange->api == KW_API_Metadata)
+	if (cf_tally_needs_response(exchange->api))
 		cf_message_response(&response, exchange->api, exchange->version, cf_frame_content(exchange->response),
 				    NULL);
-
-	struct cf_seen_batch *batches = kw_alloc(&request.arena, request.nsets * sizeof *batches);
-	size_t nbatches = batches && request.body ? request.nsets : 0;
-
-	for (size_t i = 0; i < nbatches; i++)
-		batches[i] = describe_batch(&request.sets[i]);
+	add_sizes(&request);
+	add_sizes(&response);
 	cf_request_tally_add(tally, &(struct cf_seen_request){
 					    .api = exchange->api,
 					    .version = exchange->version,
-					    .time_us = exchange->request->end.time_us,
+					    .time_ms = exchange->request->end.time_us / US_PER_MS,
 					    .broker = kw_str(broker),
 					    .client_address = kw_str(client),
 					    .client_id = client_id(&request, exchange),
 					    .body = request.body,
-					    .metadata = response.body,
-					    .batches = batches,
-					    .nbatches = nbatches,
+					    .response = response.body,
+					    .sets = request.sets,
 				    });
 	cf_message_fini(&request);
 	cf_message_fini(&response);
 }
 
-static void ignore_end(void *tally, const struct cf_talked *talked)
+static void ignore_end(void *reader, const struct cf_talked *talked)
 {
-	(void)tally;
+	(void)reader;
 	(void)talked;
 }
 
 int cf_tally_capture(struct cf_request_tally *tally, struct cf_pcap_file file, int port, struct kt_err *err)
 {
-	struct cf_pcap_ops ops = {.exchange = add_exchange, .ended = ignore_end, .arg = tally, .port = port};
+	struct reader *reader = memset(kt_allocate(sizeof *reader), 0, sizeof *reader);
+	struct cf_pcap_ops ops = {.exchange = add_exchange, .ended = ignore_end, .arg = reader, .port = port};
 	struct cf_pcap_totals totals = {0};
 
-	if (cf_pcap_read(file, &ops, &totals, err))
+	reader->tally = tally;
+	cf_pcap_read(file, &ops, &totals, err);
+	free(reader);
+	if (err->code)
 		return err->code;
-	cf_request_tally_end_file(tally);
+	tally->files++;
 	tally->encrypted_connections += totals.tls;
 	tally->lost_bytes += totals.missing;
 	tally->unreadable += totals.unread;

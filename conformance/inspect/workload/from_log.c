@@ -6,14 +6,14 @@
 
 #include "conformance/base/request_log.h"
 #include "conformance/inspect/workload/sources.h"
-#include "conformance/pcap/message.h"
 
-enum { US_PER_MS = 1000, MS_PER_SECOND = 1000, MS_PER_DAY = 86400000, DECIMAL = 10 };
+enum { MS_PER_SECOND = 1000, MS_PER_DAY = 86400000, DECIMAL = 10, EPOCH_DIGITS = 10, EPOCH_MS_DIGITS = 13 };
+/* At DEBUG, even an idle broker logs a request this often. */
+enum { DEBUG_SILENCE_MS = 3000 };
 
 struct reader {
 	struct cf_request_tally *tally;
-	int64_t time_ms;       /* of the last line, from midnight of the day before the first; 0 at first */
-	struct kw_arena arena; /* of one request */
+	int64_t debug_ms; /* the time of day of the last request that only DEBUG logs; -1 at first */
 };
 
 /* The milliseconds since midnight of the first HH:MM:SS in a text, or -1. */
@@ -35,84 +35,71 @@ static int64_t time_of_day(const char *text)
 	return -1;
 }
 
-/* Layouts differ in their dates, so a line is taken to be from the day that puts it nearest to the line before. */
-static int64_t read_time_us(struct reader *reader, const char *prefix)
+/* The same for the seconds since 1970, or a finer unit, at the start of a text. */
+static int64_t epoch_time_of_day(const char *text)
 {
-	int64_t ms = time_of_day(prefix);
+	size_t digits = strspn(text, "0123456789");
+	int64_t ms = 0;
 
-	if (ms < 0)
-		return -1;
-	if (reader->time_ms == 0)
-		reader->time_ms = ms + MS_PER_DAY;
-	reader->time_ms = ms + (reader->time_ms - ms + MS_PER_DAY / 2) / MS_PER_DAY * MS_PER_DAY;
-	return reader->time_ms * US_PER_MS;
+	for (size_t i = 0; i < EPOCH_MS_DIGITS; i++)
+		ms = ms * DECIMAL + (i < digits ? text[i] - '0' : 0);
+	return digits < EPOCH_DIGITS ? -1 : ms % MS_PER_DAY;
 }
 
-static int64_t find_offset(json_t *response, const struct cf_seen_batch *batch)
+/* The broker's own time is better than a collector's. */
+static int64_t time_of_line(const struct kw_log_line *line)
 {
-	json_t *topic, *partition;
-	size_t i, k;
+	const char *const texts[] = {line->text, line->time};
+	int64_t ms = -1;
 
-	json_array_foreach (json_object_get(response, "responses"), i, topic)
-		if (strcmp(cf_topic_of(topic, NULL), batch->topic) == 0)
-			json_array_foreach (json_object_get(topic, "partitionResponses"), k, partition)
-				if (cf_partition_index(partition) == batch->partition)
-					return cf_integer(partition, "baseOffset", -1);
-	return -1;
+	for (size_t i = 0; ms < 0 && i < sizeof texts / sizeof *texts; i++)
+		ms = MAX(time_of_day(texts[i]), epoch_time_of_day(texts[i]));
+	return ms;
 }
 
-static void describe_batches(struct cf_seen_request *seen, json_t *response, struct kw_arena *arena)
+/* Kafka logs deprecated versions at INFO too. They are part of the traffic only while it logs the others. */
+static bool is_logged_alone(struct reader *reader, const struct cf_logged_request *request, int64_t ms)
 {
-	json_t *all = cf_collect(seen->body, "topicData.partitionData"), *topic, *partition;
-	struct cf_seen_batch *batch = kw_alloc(arena, json_array_size(all) * sizeof *batch);
-	size_t i, k;
-
-	seen->batches = batch;
-	json_array_foreach (json_object_get(seen->body, "topicData"), i, topic)
-		json_array_foreach (json_object_get(topic, "partitionData"), k, partition) {
-			if (!batch || !json_is_object(partition))
-				continue;
-			*batch =
-				(struct cf_seen_batch){.topic = cf_topic_of(topic, NULL),
-						       .partition = cf_partition_index(partition),
-						       .bytes = MAX(0, cf_integer(partition, "recordsSizeInBytes", 0))};
-			batch->offset = find_offset(response, batch);
-			batch++;
-			seen->nbatches++;
-		}
-	json_decref(all);
+	if (!cf_flag(request->header, "requestApiVersionDeprecated"))
+		reader->debug_ms = ms;
+	return ms >= 0 &&
+	       (reader->debug_ms < 0 ||
+		(ms - reader->debug_ms + DEBUG_SILENCE_MS + MS_PER_DAY) % MS_PER_DAY > 2 * (int64_t)DEBUG_SILENCE_MS);
 }
 
 static void add_request(void *arg, const struct cf_logged_request *request)
 {
 	struct reader *reader = arg;
-	bool needs_response = request->api == KW_API_Produce || request->api == KW_API_Metadata;
-	json_t *response = needs_response ? cf_logged_response_body(request) : NULL;
-	struct cf_seen_request seen = {.api = request->api,
-				       .version = request->version,
-				       .time_us = read_time_us(reader, request->prefix),
-				       .broker = request->broker,
-				       .client_address = request->client_address,
-				       .client_id = kw_str(cf_text(request->header, "clientId")),
-				       .body = cf_logged_request_body(request),
-				       .metadata = request->api == KW_API_Metadata ? response : NULL};
+	int64_t ms = time_of_line(request->line);
 
-	kw_arena_reset(&reader->arena);
-	if (request->api == KW_API_Produce)
-		describe_batches(&seen, response, &reader->arena);
+	if (is_logged_alone(reader, request, ms)) {
+		reader->tally->logged_at_info++;
+		return;
+	}
+	struct cf_seen_request seen = {
+		.api = request->api,
+		.version = request->version,
+		.time_ms = ms,
+		.is_logged = true,
+		.source = request->line->source,
+		.broker = request->broker,
+		.client_address = request->client_address,
+		.client_id = kw_str(cf_text(request->header, "clientId")),
+		.body = cf_logged_request_body(request),
+		.response = cf_tally_needs_response(request->api) ? cf_logged_response_body(request) : NULL};
+
 	cf_request_tally_add(reader->tally, &seen);
 	json_decref(seen.body);
-	json_decref(response);
+	json_decref(seen.response);
 }
 
 int cf_tally_request_log(struct cf_request_tally *tally, FILE *stream, struct kt_err *err)
 {
-	struct reader reader = {.tally = tally};
+	struct reader reader = {.tally = tally, .debug_ms = -1};
 	struct cf_request_log log = {.request = add_request, .arg = &reader};
 
 	cf_request_log_scan(&log, stream, err);
-	kw_arena_fini(&reader.arena);
-	cf_request_tally_end_file(tally);
+	tally->files++;
 	tally->unreadable += log.malformed + log.unreadable;
 	if (!err->code && log.requests == 0)
 		kt_fail(err, KT_ETYPE,

@@ -1,265 +1,418 @@
 #include "conformance/inspect/workload/tally.h"
 
+#include <stdlib.h>
 #include <sys/param.h>
 
-#include "conformance/pcap/message.h"
+#include "conformance/inspect/workload/brokers.h"
+#include "conformance/inspect/workload/topic_ids.h"
 #include "conformance/pcap/traffic.h"
+#include "lib/wire/batch.h"
+#include "lib/wire/workload_limits.h"
 
-enum { US_PER_SECOND = 1000000, PAUSE_US = 30 * US_PER_SECOND, PARTITIONS_MAX = 1 << 20 };
+#define METADATA_TOPIC "__cluster_metadata"
+#define METADATA_TOPIC_ID "AAAAAAAAAAAAAAAAAAAAAQ"
 
-/* The last batch of a partition whose number of records is still unknown. */
-struct last_batch {
-	struct cf_writes *writes;
-	int64_t offset, bytes;
+/* A request while it is counted. The last three members are NULL for one between nodes. */
+struct visit {
+	struct cf_request_tally *tally;
+	const struct cf_seen_request *request;
+	struct cf_stint *stint;
+	size_t batches, next_batch; /* of a Produce */
+	struct cf_seen_client *client;
+	struct cf_seen_connection *connection;
+	double *sums; /* of the client in the stint */
 };
 
-/* ---- topics ---- */
+/* ---- topics and partitions ---- */
+
+typedef void partition_visitor(struct visit *visit, struct cf_seen_topic *topic, int index, json_t *partition);
 
 static struct cf_seen_topic *get_topic(struct cf_request_tally *tally, json_t *object)
 {
 	const char *key = cf_topic_of(object, NULL);
 	struct cf_seen_topic *topic = CF_TABLE_GET(&tally->topics, struct cf_seen_topic, "%s", key);
 
-	topic->is_id = strcmp(key, cf_text(object, "topicId")) == 0;
+	topic->is_id = !topic->has_id && strcmp(key, cf_text(object, "topicId")) == 0;
 	return topic;
 }
 
-static void count_partitions(struct cf_seen_topic *topic, json_t *partitions)
+static void each_partition(struct visit *visit, json_t *topics, const char *member, partition_visitor *visitor)
 {
-	json_t *partition;
-	size_t i;
-
-	json_array_foreach (partitions, i, partition)
-		topic->partitions = MAX(topic->partitions, MIN(cf_partition_index(partition), PARTITIONS_MAX) + 1);
-}
-
-static void use_topics(struct cf_request_tally *tally, json_t *topics, const char *partitions)
-{
-	json_t *object;
-	size_t i;
+	json_t *object, *partition;
+	size_t i, k;
 
 	json_array_foreach (topics, i, object) {
-		struct cf_seen_topic *topic = get_topic(tally, object);
+		struct cf_seen_topic *topic = get_topic(visit->tally, object);
 
-		topic->is_used = true;
-		count_partitions(topic, json_object_get(object, partitions));
+		json_array_foreach (json_object_get(object, member), k, partition) {
+			int index = MIN(MAX(cf_partition_index(partition), 0), KW_WORKLOAD_PARTITIONS - 1);
+
+			topic->partitions = MAX(topic->partitions, index + 1);
+			visitor(visit, topic, index, partition);
+		}
 	}
 }
 
-static void add_metadata(struct cf_request_tally *tally, const struct cf_seen_request *request)
+static struct cf_seen_load *get_load(struct visit *visit, struct cf_seen_topic *topic, int index)
 {
-	json_t *asked = json_object_get(request->body, "topics"), *object;
+	struct cf_stint *stint = visit->stint;
+	struct cf_seen_load *load = CF_TABLE_GET(&visit->tally->loads, struct cf_seen_load, "%p %p %d", (void *)stint,
+						 (void *)topic, index);
+
+	if (!load->stint) {
+		*load = (struct cf_seen_load){.next = stint->loads, .stint = stint, .topic = topic, .partition = index};
+		stint->loads = load;
+	}
+	return load;
+}
+
+static double size_of_records(json_t *partition)
+{
+	return (double)MIN(MAX(cf_integer(partition, CF_RECORDS_SIZE, 0), 0), INT32_MAX);
+}
+
+static void add_leader(struct visit *visit, struct cf_seen_topic *topic, int index, json_t *partition)
+{
+	struct cf_seen_partition *seen = cf_seen_partition(visit->tally, topic, index);
+
+	seen->leader = (int)cf_integer(partition, "leaderId", -1);
+	seen->has_leader = seen->leader >= 0;
+	topic->replicas = (int)json_array_size(json_object_get(partition, "replicaNodes"));
+}
+
+static void add_metadata(struct visit *visit)
+{
+	struct cf_request_tally *tally = visit->tally;
+	json_t *asked = json_object_get(visit->request->body, "topics"), *object;
+	json_t *brokers = json_object_get(visit->request->response, "brokers");
+	json_t *topics = json_object_get(visit->request->response, "topics");
 	size_t i;
 
-	tally->metadata_of_all_topics += request->version == 0 ? json_array_size(asked) == 0 : !json_is_array(asked);
-	tally->listed_brokers =
-		MAX(tally->listed_brokers, json_array_size(json_object_get(request->metadata, "brokers")));
-	json_array_foreach (json_object_get(request->metadata, "topics"), i, object) {
-		json_t *partitions = json_object_get(object, "partitions");
+	visit->stint->metadata_of_all_topics +=
+		visit->request->version == 0 ? json_array_size(asked) == 0 : !json_is_array(asked);
+	tally->listed_brokers = MAX(tally->listed_brokers, json_array_size(brokers));
+	json_array_foreach (brokers, i, object)
+		*CF_TABLE_GET(&tally->advertised, int, "%s:%d", cf_text(object, "host"),
+			      (int)cf_integer(object, "port", 0)) = (int)cf_integer(object, "nodeId", -1);
+	each_partition(visit, topics, "partitions", add_leader);
+	json_array_foreach (topics, i, object) {
+		struct cf_seen_topic *name = get_topic(tally, object);
+		struct cf_seen_topic *id =
+			CF_TABLE_GET(&tally->topics, struct cf_seen_topic, "%s", cf_text(object, "topicId"));
 
-		if (json_array_size(partitions) == 0 || !*cf_text(object, "name"))
-			continue;
-		struct cf_seen_topic *topic = get_topic(tally, object);
-
-		count_partitions(topic, partitions);
-		topic->replicas = json_array_size(json_object_get(json_array_get(partitions, 0), "replicaNodes"));
-		if (*cf_text(object, "topicId"))
-			CF_TABLE_GET(&tally->topics, struct cf_seen_topic, "%s", cf_text(object, "topicId"))->named =
-				topic;
+		if (*cf_text(object, "topicId") && name != id && name->replicas > 0 && !name->named && !id->has_id) {
+			id->named = name;
+			name->has_id = true;
+		}
 	}
 }
 
 /* ---- producers ---- */
 
-/* Without the records, the offset of the next batch shows how many they were. */
-static void count_records(struct cf_request_tally *tally, struct cf_writes *writes, const struct cf_seen_batch *batch)
+static int sample_record(void *arg, int32_t index, const struct kw_record *record)
 {
-	if (batch->records > 0) {
-		writes->counted_records += batch->records;
-		writes->counted_bytes += (double)batch->bytes;
+	struct cf_record_sample *sample = arg;
+
+	(void)index;
+	sample->has_key = record->key.n >= 0;
+	sample->headers = record->nheaders;
+	for (int32_t i = 0; record->headers && i < record->nheaders; i++)
+		sample->header_bytes += MAX(record->headers[i].key.n, 0) + MAX(record->headers[i].value.n, 0);
+	return 1;
+}
+
+/* A flow's first record stands for the keys and headers of all, so that only one batch is decompressed. */
+static void add_records(struct cf_seen_flow *flow, struct kw_slice bytes)
+{
+	struct kw_batch batch;
+	enum kw_walk why;
+
+	if (bytes.n == 0 || kw_batch_parse(bytes.p, bytes.n, &batch, &(struct kt_err){0}) || batch.magic != 2 ||
+	    (batch.attributes & KW_A_CODEC) > KW_ZSTD || batch.count <= 0)
 		return;
-	}
-	struct last_batch *last =
-		CF_TABLE_GET(&tally->partitions, struct last_batch, "%s %d", batch->topic, (int)batch->partition);
-
-	if (last->writes && last->offset >= 0 && batch->offset > last->offset &&
-	    batch->offset - last->offset < last->bytes) {
-		last->writes->counted_records += (double)(batch->offset - last->offset);
-		last->writes->counted_bytes += (double)last->bytes;
-	}
-	*last = (struct last_batch){writes, batch->offset, batch->bytes};
+	if (!flow->sample.is_taken)
+		kw_batch_walk(&batch, NULL, sample_record, &flow->sample, &why, &(struct kt_err){0});
+	flow->sample.is_taken = true;
+	flow->sums[CF_COUNTED_RECORDS] += batch.count;
+	flow->sums[CF_COUNTED_BYTES] += (double)bytes.n;
+	flow->sums[CF_WITH_CODEC + (batch.attributes & KW_A_CODEC)]++;
+	flow->sums[CF_WITHOUT_PRODUCER_ID] += batch.producerId < 0;
+	flow->sums[CF_WITH_KEY] += flow->sample.has_key;
+	flow->sums[CF_HEADERS] += flow->sample.headers;
+	flow->sums[CF_HEADER_BYTES] += flow->sample.header_bytes;
 }
 
-static void add_produce(struct cf_request_tally *tally, struct cf_seen_client *client,
-			const struct cf_seen_request *request)
+static void count_batch(struct visit *visit, struct cf_seen_topic *topic, int index, json_t *partition)
 {
-	struct cf_writes *writes = *cf_text(request->body, "transactionalId") ? &client->transactional : &client->plain;
-	json_t *topics = json_object_get(request->body, "topicData");
+	(void)topic, (void)index, (void)partition;
+	visit->batches++;
+}
+
+static void add_batch(struct visit *visit, struct cf_seen_topic *topic, int index, json_t *partition)
+{
+	const struct cf_seen_request *request = visit->request;
+	bool is_transactional = *cf_text(request->body, "transactionalId");
+	struct cf_seen_flow *flow =
+		CF_TABLE_GET(&visit->tally->flows, struct cf_seen_flow, "%p %p %p %d", (void *)visit->client,
+			     (void *)visit->stint, (void *)topic, is_transactional);
+	struct cf_seen_load *load = get_load(visit, topic, index);
 	json_int_t acks = cf_integer(request->body, "acks", 1);
+	double bytes = size_of_records(partition);
 
-	use_topics(tally, topics, "partitionData");
-	tally->without_acks += acks == 0;
-	writes->requests++;
-	writes->with_acks_all += acks < 0;
-	writes->topics += (double)json_array_size(topics);
-	for (const struct cf_seen_batch *batch = request->batches; batch < request->batches + request->nbatches;
-	     batch++) {
-		writes->batches++;
-		writes->bytes += (double)batch->bytes;
-		writes->with_codec[batch->codec]++;
-		count_records(tally, writes, batch);
-	}
+	if (!flow->client)
+		*flow = (struct cf_seen_flow){.client = visit->client,
+					      .stint = visit->stint,
+					      .topic = topic,
+					      .is_transactional = is_transactional};
+	flow->sums[CF_REQUESTS] += 1.0 / (double)visit->batches;
+	flow->sums[CF_BATCHES]++;
+	flow->sums[CF_BYTES] += bytes;
+	flow->sums[CF_WITH_ACKS_ALL] += acks < 0;
+	if (request->sets)
+		add_records(flow, request->sets[visit->next_batch++].bytes);
+	load->written += bytes;
+	load->is_led |= acks == 0;
+	cf_seen_partition(visit->tally, topic, index)->current = (struct cf_seen_batch){.flow = flow, .bytes = bytes};
 }
 
-/* ---- consumers ---- */
-
-static void add_fetch(struct cf_request_tally *tally, struct cf_seen_client *client, json_t *body)
+/* Without the records, the offset of the next batch shows how many they were. */
+static void add_acknowledgement(struct visit *visit, struct cf_seen_topic *topic, int index, json_t *partition)
 {
-	json_t *topics = json_object_get(body, "topics");
+	struct cf_seen_partition *seen = cf_seen_partition(visit->tally, topic, index);
+	const struct cf_seen_batch *last = &seen->acknowledged;
+	int64_t offset = cf_integer(partition, "baseOffset", -1);
 
-	use_topics(tally, topics, "partitions");
-	client->fetches++;
-	client->fetched_topics = MAX(client->fetched_topics, json_array_size(topics));
+	if (cf_result_code(partition) || offset < 0)
+		return;
+	get_load(visit, topic, index)->is_led = true;
+	cf_topic_ids_note(visit->tally, topic, index, offset);
+	visit->tally->writes++;
+	visit->tally->repeated_writes += last->flow && last->offset == offset && last->flow->stint != visit->stint;
+	if (!visit->request->sets && last->flow && offset > last->offset &&
+	    (double)(offset - last->offset) < last->bytes) {
+		last->flow->sums[CF_COUNTED_RECORDS] += (double)(offset - last->offset);
+		last->flow->sums[CF_COUNTED_BYTES] += last->bytes;
+	}
+	seen->acknowledged = seen->current;
+	seen->acknowledged.offset = offset;
+}
+
+static void add_produce(struct visit *visit)
+{
+	const struct cf_seen_request *request = visit->request;
+	json_t *topics = json_object_get(request->body, "topicData");
+
+	each_partition(visit, topics, "partitionData", count_batch);
+	each_partition(visit, topics, "partitionData", add_batch);
+	each_partition(visit, json_object_get(request->response, "responses"), "partitionResponses",
+		       add_acknowledgement);
+	visit->sums[CF_TRANSACTIONAL_WRITES] += *cf_text(request->body, "transactionalId") != '\0';
+	visit->tally->without_acks += cf_integer(request->body, "acks", 1) == 0;
+	visit->tally->lacks_records |= !request->sets;
+}
+
+/* ---- consumers and followers ---- */
+
+static struct cf_seen_reading *get_reading(struct visit *visit, struct cf_seen_topic *topic)
+{
+	struct cf_seen_reading *reading = CF_TABLE_GET(&visit->tally->readings, struct cf_seen_reading, "%p %p %p",
+						       (void *)visit->client, (void *)visit->stint, (void *)topic);
+
+	reading->client = visit->client;
+	reading->stint = visit->stint;
+	reading->topic = topic;
+	return reading;
+}
+
+/* Takes a partition of a Fetch or OffsetCommit request. */
+static void add_position(struct visit *visit, struct cf_seen_topic *topic, int index, json_t *partition)
+{
+	cf_topic_ids_note(visit->tally, topic, index,
+			  cf_integer(partition, "fetchOffset", cf_integer(partition, "committedOffset", -1)));
+	if (visit->client)
+		get_reading(visit, topic);
+}
+
+/* A consumer that names its rack may read from a follower. */
+static void add_fetched(struct visit *visit, struct cf_seen_topic *topic, int index, json_t *partition)
+{
+	if (cf_result_code(partition))
+		return;
+	struct cf_seen_load *load = get_load(visit, topic, index);
+
+	load->is_led |= !visit->client || !*cf_text(visit->request->body, "rackId");
+	if (!visit->client)
+		return;
+	struct cf_seen_reading *reading = get_reading(visit, topic);
+	bool *is_known =
+		CF_TABLE_GET(&visit->tally->readers, bool, "%p %p", (void *)visit->connection, (void *)reading);
+
+	reading->connections += !*is_known;
+	*is_known = true;
+	reading->bytes += size_of_records(partition);
+	load->read += size_of_records(partition);
+}
+
+static void add_fetched_partitions(struct visit *visit)
+{
+	each_partition(visit, json_object_get(visit->request->body, "topics"), "partitions", add_position);
+	each_partition(visit, json_object_get(visit->request->response, "responses"), "partitions", add_fetched);
+}
+
+/* A broker may deny a session, so only one that is in use counts. */
+static void add_fetch(struct visit *visit)
+{
+	json_t *body = visit->request->body;
+
+	add_fetched_partitions(visit);
+	visit->connection->fetches = true;
+	visit->sums[CF_FETCHES]++;
+	visit->sums[CF_WAIT_MS] += (double)MAX(0, cf_integer(body, "maxWaitMs", 0));
+	visit->sums[CF_MIN_BYTES] += (double)MAX(0, cf_integer(body, "minBytes", 0));
+	visit->sums[CF_READ_COMMITTED] += cf_integer(body, "isolationLevel", 0) == 1;
+	visit->sums[CF_IN_SESSION] +=
+		cf_integer(body, "sessionId", 0) != 0 || cf_integer(visit->request->response, "sessionId", 0) != 0;
+}
+
+/* The followers of the metadata log include controllers. */
+static void add_follower(struct visit *visit)
+{
+	json_t *body = visit->request->body;
+	const char *topic = cf_topic_of(json_array_get(json_object_get(body, "topics"), 0), NULL);
+	int node =
+		(int)cf_integer(body, "replicaId", cf_integer(json_object_get(body, "replicaState"), "replicaId", 0));
+
+	if (strcmp(topic, METADATA_TOPIC) == 0 || strcmp(topic, METADATA_TOPIC_ID) == 0)
+		return;
+	*CF_TABLE_GET(&visit->tally->followers, struct cf_seen_follower, "%p %d", (void *)visit->stint, node) =
+		(struct cf_seen_follower){visit->stint, node};
+	visit->stint->is_broker = true;
+	add_fetched_partitions(visit);
 }
 
 /* A Fetch names no group, so only its client shows where it belongs. */
-static struct cf_seen_group *get_group(struct cf_request_tally *tally, struct cf_seen_client *client,
-				       const struct cf_seen_request *request)
+static void add_group_request(struct visit *visit, enum cf_client_sum sum)
 {
-	const char *id = cf_text(request->body, "groupId"), *member = cf_text(request->body, "memberId");
-	struct cf_seen_group *group = CF_TABLE_GET(&tally->groups, struct cf_seen_group, "%s", id);
-	struct cf_seen_link *link =
-		CF_TABLE_GET(&tally->links, struct cf_seen_link, "%p %p", (void *)client, (void *)group);
-	bool *is_known = CF_TABLE_GET(&tally->members, bool, "%p %s", (void *)group, member);
+	const char *group = cf_text(visit->request->body, "groupId");
+	struct cf_seen_client *client = visit->client;
 
-	client->groups += !link->client;
-	*link = (struct cf_seen_link){client, group};
-	group->members += *member && !*is_known;
-	*is_known = true;
-	return group;
-}
-
-static void add_commit(struct cf_request_tally *tally, struct cf_seen_group *group, json_t *body)
-{
-	json_t *topics = json_object_get(body, "topics");
-
-	use_topics(tally, topics, "partitions");
-	group->commits++;
-	group->topics = MAX(group->topics, json_array_size(topics));
+	if (!client->group)
+		client->group = cf_table_text(&visit->tally->clients, group);
+	client->has_several_groups |= strcmp(client->group, group) != 0;
+	visit->sums[sum]++;
 }
 
 /* ---- all requests ---- */
 
-int cf_tallied_as(int api)
+static void add_by_api(struct visit *visit)
 {
-	switch (api) {
-	case KW_API_ShareFetch:
-		return KW_API_Fetch;
-	case KW_API_ConsumerGroupHeartbeat:
-	case KW_API_ShareGroupHeartbeat:
-	case KW_API_StreamsGroupHeartbeat:
-		return KW_API_Heartbeat;
-	default:
-		return api;
-	}
-}
-
-/* A client is known by its host and its client id. */
-static struct cf_seen_client *get_client(struct cf_request_tally *tally, const struct cf_seen_request *request)
-{
-	struct kw_str host = cf_without_port(request->client_address);
-
-	return CF_TABLE_GET(&tally->clients, struct cf_seen_client, "%.*s %.*s", host.n, host.s, request->client_id.n,
-			    request->client_id.s);
-}
-
-static void add_by_api(struct cf_request_tally *tally, const struct cf_seen_request *request)
-{
-	struct cf_seen_client *client = get_client(tally, request);
-
-	switch (cf_tallied_as(request->api)) {
+	switch (visit->request->api) {
 	case KW_API_Produce:
-		add_produce(tally, client, request);
+		add_produce(visit);
 		break;
 	case KW_API_Fetch:
-		add_fetch(tally, client, request->body);
+		add_fetch(visit);
 		break;
 	case KW_API_Heartbeat:
-		get_group(tally, client, request)->heartbeats++;
+		visit->sums[CF_CLASSIC_HEARTBEATS]++;
+		add_group_request(visit, CF_HEARTBEATS);
+		break;
+	case KW_API_ConsumerGroupHeartbeat:
+	case KW_API_StreamsGroupHeartbeat:
+		add_group_request(visit, CF_HEARTBEATS);
 		break;
 	case KW_API_OffsetCommit:
-		add_commit(tally, get_group(tally, client, request), request->body);
+		add_group_request(visit, CF_COMMITS);
+		each_partition(visit, json_object_get(visit->request->body, "topics"), "partitions", add_position);
+		break;
+	case KW_API_EndTxn:
+		visit->sums[CF_TRANSACTIONS]++;
+		break;
+	case KW_API_TxnOffsetCommit:
+		visit->sums[CF_TRANSACTIONAL_COMMITS]++;
 		break;
 	case KW_API_Metadata:
-		add_metadata(tally, request);
+		add_metadata(visit);
 		break;
 	default:
 		break;
 	}
 }
 
-/* Brokers and clients send something every few seconds, so in a longer pause nothing was recorded. */
-static void add_time(struct cf_request_tally *tally, int64_t time_us)
+static void find_client(struct visit *visit)
 {
-	int64_t step = time_us - tally->file.last_us;
+	struct cf_request_tally *tally = visit->tally;
+	const struct cf_seen_request *request = visit->request;
+	struct kw_str address = request->client_address, host = cf_without_port(address);
+	struct cf_seen_client *client = CF_TABLE_GET(&tally->clients, struct cf_seen_client, "%.*s %.*s", host.n,
+						     host.s, request->client_id.n, request->client_id.s);
+	struct cf_seen_activity *activity = CF_TABLE_GET(&tally->activities, struct cf_seen_activity, "%p %p",
+							 (void *)client, (void *)visit->stint);
+	struct cf_seen_connection *connection = CF_TABLE_GET(&tally->connections, struct cf_seen_connection, "%s %.*s",
+							     visit->stint->address, address.n, address.s);
 
-	if (time_us < 0)
-		return;
-	if (tally->file.has_time && step > 0 && step <= PAUSE_US)
-		tally->file.active_us += step;
-	if (!tally->file.has_time || step > 0 || step < -PAUSE_US)
-		tally->file.last_us = time_us;
-	tally->file.has_time = true;
+	activity->client = visit->client = client;
+	activity->stint = connection->stint = visit->stint;
+	visit->sums = activity->sums;
+	visit->connection = connection;
+	if (!connection->client)
+		connection->first_ms = tally->clock_ms;
+	connection->client = client;
+	connection->first_ms = MIN(connection->first_ms, tally->clock_ms);
+	connection->last_ms = MAX(connection->last_ms, tally->clock_ms);
 }
 
 void cf_request_tally_add(struct cf_request_tally *tally, const struct cf_seen_request *request)
 {
 	enum cf_traffic traffic = cf_traffic_of(request->api, request->version, request->body);
+	struct visit visit = {.tally = tally, .request = request};
 
-	add_time(tally, request->time_us);
-	if (traffic == CF_TRAFFIC_REPLICATION) {
-		tally->between_nodes++;
-		return;
-	}
-	if (!json_is_object(request->body) || !kw_request(request->api) || request->api >= CF_TALLIED_APIS) {
+	if (request->broker.n == 0 ||
+	    (traffic != CF_TRAFFIC_REPLICATION &&
+	     (!json_is_object(request->body) || !kw_request(request->api) || request->api >= CF_TALLIED_APIS))) {
 		tally->unreadable++;
 		return;
 	}
-	struct cf_seen_broker *broker =
-		CF_TABLE_GET(&tally->brokers, struct cf_seen_broker, "%.*s", request->broker.n, request->broker.s);
-	struct cf_seen_connection *connection =
-		CF_TABLE_GET(&tally->connections, struct cf_seen_connection, "%p %.*s", (void *)broker,
-			     request->client_address.n, request->client_address.s);
-
-	if (!connection->broker)
-		*connection = (struct cf_seen_connection){.broker = broker, .first = broker->requests};
-	connection->last = ++broker->requests;
-	connection->does_work |= traffic == CF_TRAFFIC_CLIENT;
-	broker->is_in_file = true;
+	visit.stint = cf_stint_of(tally, request);
+	if (traffic == CF_TRAFFIC_REPLICATION) {
+		tally->between_nodes++;
+		if (request->api == KW_API_Fetch)
+			add_follower(&visit);
+		return;
+	}
+	find_client(&visit);
+	visit.connection->does_work |= traffic == CF_TRAFFIC_CLIENT;
+	visit.stint->is_broker |= traffic == CF_TRAFFIC_CLIENT || request->api == KW_API_Metadata;
+	visit.stint->apis[request->api]++;
 	tally->requests++;
-	tally->apis[request->api]++;
-	add_by_api(tally, request);
+	add_by_api(&visit);
 }
 
-void cf_request_tally_end_file(struct cf_request_tally *tally)
+void cf_request_tally_finish(struct cf_request_tally *tally)
 {
-	for (size_t i = 0; i < tally->brokers.n; i++) {
-		struct cf_seen_broker *broker = tally->brokers.v[i].value;
+	cf_topic_ids_resolve(tally);
+	for (size_t i = 0; i < tally->topics.n; i++) {
+		struct cf_seen_topic *topic = tally->topics.v[i].value, *same = cf_same_topic(topic);
 
-		if (!broker->is_in_file)
-			continue;
-		tally->lacks_times |= !tally->file.has_time;
-		broker->seconds += (double)tally->file.active_us / US_PER_SECOND;
-		broker->is_in_file = false;
+		same->partitions = MAX(same->partitions, topic->partitions);
 	}
-	memset(&tally->file, 0, sizeof tally->file);
+	cf_brokers_identify(tally);
+	for (size_t i = 0; i < tally->activities.n; i++) {
+		const struct cf_seen_activity *activity = tally->activities.v[i].value;
+
+		for (int sum = 0; sum < CF_CLIENT_SUMS; sum++)
+			activity->client->rates[sum] += activity->sums[sum] * activity->stint->weight;
+	}
 }
 
 void cf_request_tally_fini(struct cf_request_tally *tally)
 {
-	struct cf_table *tables[] = {&tally->clients, &tally->groups,	   &tally->links,   &tally->topics,
-				     &tally->brokers, &tally->connections, &tally->members, &tally->partitions};
+	struct cf_table *tables[] = {&tally->stints,	  &tally->topics,     &tally->partitions,     &tally->loads,
+				     &tally->clients,	  &tally->activities, &tally->flows,	      &tally->readings,
+				     &tally->connections, &tally->followers,  &tally->current_stints, &tally->readers,
+				     &tally->advertised,  &tally->matches,    &tally->brokers};
 
 	for (size_t i = 0; i < sizeof tables / sizeof *tables; i++)
 		cf_table_fini(tables[i]);
+	free(tally->recent_offsets);
 }
