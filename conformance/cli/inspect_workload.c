@@ -107,7 +107,8 @@ int cf_inspect_to_workload(const char *file, char **paths, int n, const struct c
 		status = write_workload(&draft, file, &err);
 	else if (!err.code && tally.logged_at_info > 0)
 		kt_fail(&err, KT_ETYPE,
-			"no workload was written: the log has only deprecated requests; set kafka.request.logger to DEBUG");
+			"no workload was written: only deprecated requests are logged; "
+			"set kafka.request.logger to DEBUG");
 	else if (!err.code)
 		kt_fail(&err, KT_ETYPE,
 			"no workload was written: the input has no whole request of a producer or consumer");

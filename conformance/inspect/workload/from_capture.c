@@ -8,27 +8,50 @@
 
 enum { US_PER_MS = 1000, FORWARDING_US = 1000000, RECENT_REQUESTS = 1 << 16 };
 
+struct address {
+	char text[KT_ADDRESS_MAX];
+	const struct address *same; /* the broker's address on the other side of a forwarded port, or else itself */
+};
+
 struct reader {
 	struct cf_request_tally *tally;
+	struct cf_table addresses;
 	struct recent_request {
 		uint32_t checksum;
 		uint64_t connection; /* 0: the entry is unused */
 		int64_t time_us;
+		const struct address *broker;
 	} recent[RECENT_REQUESTS];
 };
 
+static struct address *broker_of(struct reader *reader, const struct cf_exchange *exchange)
+{
+	char text[KT_ADDRESS_MAX];
+
+	kw_endpoint_text(&exchange->conn->ends[!exchange->client], text);
+	struct address *address = CF_TABLE_GET(&reader->addresses, struct address, "%s", text);
+
+	if (!address->same) {
+		memcpy(address->text, text, sizeof text);
+		address->same = address;
+	}
+	return address;
+}
+
 /* A host that forwards a port has each request on two interfaces, with different addresses. The client's port and the
  * bytes, which include the correlation id, stay the same. */
-static bool is_forwarded_copy(struct reader *reader, const struct cf_exchange *exchange)
+static bool is_forwarded_copy(struct reader *reader, const struct cf_exchange *exchange, struct address *broker)
 {
 	const struct cf_frame *frame = exchange->request;
 	uint32_t checksum = kw_crc32c(exchange->conn->ends[exchange->client].port, frame->bytes.p, frame->bytes.n);
 	struct recent_request *recent = &reader->recent[checksum % RECENT_REQUESTS];
 
 	if (recent->connection && recent->connection != exchange->conn->number && recent->checksum == checksum &&
-	    llabs(recent->time_us - frame->end.time_us) < FORWARDING_US)
+	    llabs(recent->time_us - frame->end.time_us) < FORWARDING_US) {
+		broker->same = recent->broker->same;
 		return true;
-	*recent = (struct recent_request){checksum, exchange->conn->number, frame->end.time_us};
+	}
+	*recent = (struct recent_request){checksum, exchange->conn->number, frame->end.time_us, broker};
 	return false;
 }
 
@@ -57,18 +80,19 @@ static void add_exchange(void *arg, const struct cf_exchange *exchange)
 {
 	struct reader *reader = arg;
 	struct cf_request_tally *tally = reader->tally;
-	char broker[KT_ADDRESS_MAX], client[KT_ADDRESS_MAX];
+	char client[KT_ADDRESS_MAX];
 	struct cf_message request, response = {0};
 
 	tally->captured_bytes += (exchange->request ? exchange->request->bytes.n : 0) +
 				 (exchange->response ? exchange->response->bytes.n : 0);
 	if (!exchange->request || exchange->token)
 		return;
-	if (is_forwarded_copy(reader, exchange)) {
+	struct address *broker = broker_of(reader, exchange);
+
+	if (is_forwarded_copy(reader, exchange, broker)) {
 		tally->forwarded++;
 		return;
 	}
-	kw_endpoint_text(&exchange->conn->ends[!exchange->client], broker);
 	kw_endpoint_text(&exchange->conn->ends[exchange->client], client);
 	cf_message_request(&request, cf_frame_content(exchange->request), NULL);
 	if (cf_tally_needs_response(exchange->api))
@@ -80,7 +104,7 @@ static void add_exchange(void *arg, const struct cf_exchange *exchange)
 					    .api = exchange->api,
 					    .version = exchange->version,
 					    .time_ms = exchange->request->end.time_us / US_PER_MS,
-					    .broker = kw_str(broker),
+					    .broker = kw_str(broker->same->text),
 					    .client_address = kw_str(client),
 					    .client_id = client_id(&request, exchange),
 					    .body = request.body,
@@ -105,6 +129,7 @@ int cf_tally_capture(struct cf_request_tally *tally, struct cf_pcap_file file, i
 
 	reader->tally = tally;
 	cf_pcap_read(file, &ops, &totals, err);
+	cf_table_fini(&reader->addresses);
 	free(reader);
 	if (err->code)
 		return err->code;

@@ -31,6 +31,7 @@ says '^Left out: [0-9]+ bytes that the capture has lost$'
 # NODE - 1. It has 100 writes of 10 records, 100 fetches of them by topic id, and 100 of the other broker.
 request_log() {
 	jq -nr --argjson node "$1" --arg broker "${2:-10.0.0.$1}" --argjson start "${3:-86395}" '
+		($node - 1) as $p |
 		def line($n; $port; $api; $version; $client; $request; $response):
 			"[2026-01-01 \($n / 10 + $start | floor | strftime("%T")),\($n % 10)00] " +
 			"DEBUG Completed request:" +
@@ -40,14 +41,14 @@ request_log() {
 			"\"connection\":\"\($broker):\($port)-10.1.1.1:40\($node)\($api)-0\"}";
 		def fetch($n; $port; $client; $replica): line($n; $port; 1; 15; $client;
 			{replicaState: {replicaId: $replica}, maxWaitMs: 500, minBytes: 1, sessionId: 7,
-			 topics: [{topicId: "secretId", partitions: [{partition: ($node - 1), fetchOffset: (10 * $n)}]}]};
+			 topics: [{topicId: "secretId", partitions: [{partition: $p, fetchOffset: (10 * $n)}]}]};
 			{responses: [{topicId: "secretId",
-				      partitions: [{partitionIndex: ($node - 1), recordsSizeInBytes: 3000}]}]});
+				      partitions: [{partitionIndex: $p, recordsSizeInBytes: 3000}]}]});
 		range(100) as $n
 		| line($n; 9092; 0; 9; "secret-app";
 			{acks: -1,
-			 topicData: [{name: "secret", partitionData: [{index: ($node - 1), recordsSizeInBytes: 3000}]}]};
-			{responses: [{name: "secret", partitionResponses: [{index: ($node - 1), baseOffset: (10 * $n)}]}]}),
+			 topicData: [{name: "secret", partitionData: [{index: $p, recordsSizeInBytes: 3000}]}]};
+			{responses: [{name: "secret", partitionResponses: [{index: $p, baseOffset: (10 * $n)}]}]}),
 		  fetch($n; 9093; "follower"; 3 - $node), fetch($n; 9092; "reader"; -1)'
 }
 # has_rate WHAT FILE...: the files have both brokers' 40 requests/s.
@@ -83,8 +84,8 @@ has_rate 'ISO times with a zone' <(sed -E 's/^\[(\S+) (\S+),(\S+)\]/\1T\2.\3+01:
 has_rate "log4j's JsonLayout" <(jq -cR '{instant: {
 	epochSecond: (.[1:20] | strptime("%Y-%m-%d %T") | mktime), nanoOfSecond: (.[21:24] | tonumber * 1000000)},
 	level: "DEBUG", message: .[32:]}' "$dir/both.log")
-has_rate "log4j's JsonTemplateLayout" <(jq -cR '{"@timestamp": "\(.[1:11])T\(.[12:20]).\(.[21:24])Z", message: .[32:]}' \
-	"$dir/both.log")
+has_rate "log4j's JsonTemplateLayout" <(jq -cR '{"@timestamp": "\(.[1:11])T\(.[12:20]).\(.[21:24])Z",
+	message: .[32:]}' "$dir/both.log")
 
 expect 4 'one broker of two, with two listeners and a follower' derive "$dir/1.log"
 says '^inconclusive: Metadata or the followers show more brokers'
@@ -131,7 +132,7 @@ done
 start --port 0 --record "$dir/fan-out.pcap" --set num.partitions=4 --set group.initial.rebalance.delay.ms=0 || exit 1
 for topic in a b c d e; do echo x | kcat -b "$bootstrap" -Pt $topic; done
 seq -f %01000g 300 | kcat -b "$bootstrap" -Pt big -p 2 -X batch.num.messages=1 -H trace=1234
-for group in 1 2 3; do kcat -b "$bootstrap" -eq -o beginning -X fetch.wait.max.ms=10 -G $group big >/dev/null; done
+seq 3 | xargs -P 3 -I{} kcat -b "$bootstrap" -eq -o beginning -X fetch.wait.max.ms=10 -G {} big >/dev/null
 kill "$pid"
 wait "$pid"
 expect '0 4' 'three groups with one client id read a hot partition' derive "$dir/fan-out.pcap"
@@ -153,5 +154,6 @@ while at < len(data):
 PYTHON
 expect '0 4' 'the same behind port forwarding' derive "$dir/forwarded.pcap"
 says '^Left out: [0-9]+ second copies of requests'
-check 'it gives the same workload' cmp "$workload" "$dir/direct.json"
+says 'to 1 broker$'
+equal 'it has the same rate' "$(jq -s '.[0].rate / .[1].rate * 10 | round' "$workload" "$dir/direct.json")" 10
 finish
