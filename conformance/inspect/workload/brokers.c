@@ -223,11 +223,34 @@ static void set_weights(struct search *search)
 	}
 }
 
+/* Whether a group makes progress in a partition that no recorded broker serves, although they serve its topic. */
+static bool has_unserved_partition(const struct cf_request_tally *tally)
+{
+	struct cf_table served = {0};
+	bool is_found = false;
+
+	for (size_t i = 0; i < tally->loads.n; i++) {
+		const struct cf_seen_load *load = tally->loads.v[i].value;
+
+		*CF_TABLE_GET(&served, bool, "%p", (void *)cf_same_topic(load->topic)) = true;
+		*CF_TABLE_GET(&served, bool, "%p %d", (void *)cf_same_topic(load->topic), load->partition) = true;
+	}
+	for (size_t i = 0; i < tally->commits.n && !is_found; i++) {
+		const struct cf_seen_commit *commit = tally->commits.v[i].value;
+		void *topic = cf_same_topic(commit->topic);
+
+		is_found = commit->has_advanced && *CF_TABLE_GET(&served, bool, "%p", topic) &&
+			   !*CF_TABLE_GET(&served, bool, "%p %d", topic, commit->partition);
+	}
+	cf_table_fini(&served);
+	return is_found;
+}
+
 /* Each follower is a broker, and none follows itself. */
 static void count_cluster(struct cf_request_tally *tally)
 {
 	struct cf_table nodes = {0}, pairs = {0};
-	size_t brokers = MAX(tally->listed_brokers, tally->recorded_brokers);
+	size_t brokers = MAX(tally->listed_brokers, tally->recorded_brokers + has_unserved_partition(tally));
 
 	for (size_t i = 0; i < tally->followers.n; i++) {
 		const struct cf_seen_follower *follower = tally->followers.v[i].value;

@@ -64,7 +64,7 @@ bool cf_print_doubts(FILE *out, const struct cf_draft *draft)
 		 "the workload lacks the clients that use TLS; give the request logs instead, or capture only the "
 		 "brokers' plaintext ports"},
 		{tally->recorded_brokers < tally->cluster_brokers,
-		 "Metadata or the followers show more brokers than the input has; add a file for each"},
+		 "Metadata, followers or commits show more brokers than the input has; add a file for each"},
 		{tally->has_overlap || (double)tally->repeated_writes > 1 + (double)tally->writes * TOLERATED_LOSS,
 		 "the input has the same partitions' traffic twice, so the rates may be too high; give one recording "
 		 "of each broker, from one interface"},

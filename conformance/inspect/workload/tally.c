@@ -233,6 +233,17 @@ static void add_position(struct visit *visit, struct cf_seen_topic *topic, int i
 		get_reading(visit, topic);
 }
 
+static void add_commit(struct visit *visit, struct cf_seen_topic *topic, int index, json_t *partition)
+{
+	struct cf_seen_commit *commit = CF_TABLE_GET(&visit->tally->commits, struct cf_seen_commit, "%p %d %s",
+						     (void *)topic, index, cf_text(visit->request->body, "groupId"));
+	int64_t offset = cf_integer(partition, "committedOffset", -1);
+
+	*commit = (struct cf_seen_commit){topic, index, offset,
+					  commit->has_advanced || (commit->topic && offset > commit->offset)};
+	add_position(visit, topic, index, partition);
+}
+
 /* A consumer that names its rack may read from a follower. */
 static void add_fetched(struct visit *visit, struct cf_seen_topic *topic, int index, json_t *partition)
 {
@@ -323,7 +334,7 @@ static void add_by_api(struct visit *visit)
 		break;
 	case KW_API_OffsetCommit:
 		add_group_request(visit, CF_COMMITS);
-		each_partition(visit, json_object_get(visit->request->body, "topics"), "partitions", add_position);
+		each_partition(visit, json_object_get(visit->request->body, "topics"), "partitions", add_commit);
 		break;
 	case KW_API_EndTxn:
 		visit->sums[CF_TRANSACTIONS]++;
@@ -410,7 +421,7 @@ void cf_request_tally_fini(struct cf_request_tally *tally)
 	struct cf_table *tables[] = {&tally->stints,	  &tally->topics,     &tally->partitions,     &tally->loads,
 				     &tally->clients,	  &tally->activities, &tally->flows,	      &tally->readings,
 				     &tally->connections, &tally->followers,  &tally->current_stints, &tally->readers,
-				     &tally->advertised,  &tally->matches,    &tally->brokers};
+				     &tally->advertised,  &tally->matches,    &tally->brokers,	      &tally->commits};
 
 	for (size_t i = 0; i < sizeof tables / sizeof *tables; i++)
 		cf_table_fini(tables[i]);

@@ -144,6 +144,14 @@ struct cf_seen_connection {
 	bool fetches;
 };
 
+/* The commits of a group for a partition. */
+struct cf_seen_commit {
+	struct cf_seen_topic *topic;
+	int partition;
+	int64_t offset; /* the last */
+	bool has_advanced;
+};
+
 struct cf_seen_follower {
 	const struct cf_stint *stint;
 	int node;
@@ -152,7 +160,8 @@ struct cf_seen_follower {
 /* Zeroed at first. */
 struct cf_request_tally {
 	/* Each of these has the struct of its name. */
-	struct cf_table stints, topics, partitions, loads, clients, activities, flows, readings, connections, followers;
+	struct cf_table stints, topics, partitions, loads, clients, activities, flows, readings, connections;
+	struct cf_table commits, followers;
 	struct cf_table current_stints; /* pointers, by file, source and address */
 	struct cf_table readers;	/* the pairs of a connection and a topic */
 	struct cf_table advertised;	/* node ids, by address */

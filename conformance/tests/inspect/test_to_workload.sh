@@ -88,10 +88,15 @@ has_rate "log4j's JsonTemplateLayout" <(jq -cR '{"@timestamp": "\(.[1:11])T\(.[1
 	message: .[32:]}' "$dir/both.log")
 
 expect 4 'one broker of two, with two listeners and a follower' derive "$dir/1.log"
-says '^inconclusive: Metadata or the followers show more brokers'
+says '^inconclusive: Metadata, followers or commits show more brokers'
 expect 4 'the same without followers, but with Metadata' derive <(sed '/follower/d; /reader/s/:9092/:9094/
 	1s/"requestApiKey":0/"requestApiKey":3/; 1s/"response":{/&"brokers":[{},{}],/' "$dir/1.log")
-says '^inconclusive: Metadata or the followers show more brokers'
+says '^inconclusive: Metadata, followers or commits show more brokers'
+commit='"request":{"topics":[{"name":"secret","partitions":[{"partitionIndex":1,"committedOffset":\1}]}]},"response":{}'
+expect 4 'the same with only commits of the other partition' derive <(sed -E '/follower/d
+	1~30{s/"requestApiKey":0/"requestApiKey":8/
+	s/"request":.*"baseOffset":([0-9]+)[]}]*/'"$commit"'/}' "$dir/1.log")
+says '^inconclusive: Metadata, followers or commits show more brokers'
 expect 4 'one log twice' derive "$dir/both.log" "$dir/1.log"
 says 'traffic twice'
 expect 4 'consumers alone' derive <(grep -v secret-app "$dir/both.log")
