@@ -5,8 +5,8 @@
 #include "lib/client/login.h"
 #include "loadgen/client/feed.h"
 
-/* Connections to one broker that are opened or renewed at a time. */
-enum { LG_DIALS = 16 };
+/* Connections to one broker that are opened or renewed at a time. Kafka's listen backlog is 50. */
+enum { LG_DIALS = 32 };
 
 /* One connection. The events of epoll point to it. */
 struct lg_link {
