@@ -111,13 +111,13 @@ static void hand_over(struct attempt *attempt, struct kc_conn **conn)
 	attempt->conn = NULL;
 }
 
-enum lg_dialed lg_dialer_poll(struct lg_dialer *dialer, int64_t wait, struct kc_conn **conn, struct kt_err *err)
+enum lg_dialed lg_dialer_poll(struct lg_dialer *dialer, bool probes, struct kc_conn **conn, struct kt_err *err)
 {
 	struct attempt *first = &dialer->first, *later = &dialer->later;
 	const struct lg_task *latest = later->dialer ? &later->task : &first->task;
 
 	*conn = NULL;
-	if (lg_task_is_done(&first->task, wait)) {
+	if (lg_task_is_done(&first->task, 0)) {
 		if (!first->err.code)
 			hand_over(first, conn);
 		else
@@ -132,7 +132,7 @@ enum lg_dialed lg_dialer_poll(struct lg_dialer *dialer, int64_t wait, struct kc_
 		hand_over(later, conn);
 		return LG_DIAL_OVERTAKEN;
 	}
-	if (!later->conn && lg_now() - latest->began >= dialer->patience_ms * LG_MS) {
+	if (probes && !later->conn && lg_now() - latest->began >= dialer->patience_ms * LG_MS) {
 		kc_note_silent(dialer->node.host, dialer->node.port, first->task.began / LG_MS);
 		start(dialer, later, dialer->patience_ms, NULL);
 	}

@@ -21,7 +21,8 @@ struct lg_dialer *lg_dialer_new(const struct kc_node *node, const char *client_i
 void lg_dialer_retire(struct lg_dialer *dialer, struct lg_dialer **retired);
 /* Frees a list of retired dialers, and waits for their threads. */
 void lg_dialer_free(struct lg_dialer *dialer);
-/* Waits at most `wait` ns. Call it often while it is pending, and not afterwards. The caller frees *conn. */
-enum lg_dialed lg_dialer_poll(struct lg_dialer *dialer, int64_t wait, struct kc_conn **conn, struct kt_err *err);
+/* Call it often while it is pending, and not afterwards. Without `probes`, it starts no attempt beside the first. The
+ * caller frees *conn. */
+enum lg_dialed lg_dialer_poll(struct lg_dialer *dialer, bool probes, struct kc_conn **conn, struct kt_err *err);
 
 #endif

@@ -276,21 +276,23 @@ static bool adopt(struct lg_link *link, struct kc_conn *conn, struct kt_err *err
 }
 
 /* Returns whether the dialer has ended. */
-static bool poll_dialer(struct lg_peer *peer, struct lg_dialer *dialer, struct kc_conn **conn, struct kt_err *err)
+static bool poll_dialer(struct lg_peer *peer, struct lg_dialer *dialer, bool probes, struct kc_conn **conn,
+			struct kt_err *err)
 {
-	enum lg_dialed dialed = lg_dialer_poll(dialer, 0, conn, err);
+	enum lg_dialed dialed = lg_dialer_poll(dialer, probes, conn, err);
 
 	peer->is_back |= dialed == LG_DIAL_OVERTAKEN;
 	return dialed != LG_DIAL_PENDING;
 }
 
+/* Only the oldest dialer probes, because each abandoned handshake adds to the load of a broker that is only slow. */
 static void collect_dials(struct lg_peer *peer, int64_t now, struct kt_err *err)
 {
 	for (int i = 0; i < peer->ndials;) {
 		struct lg_link *link;
 		struct kc_conn *conn;
 
-		if (!poll_dialer(peer, peer->dials[i].dialer, &conn, err)) {
+		if (!poll_dialer(peer, peer->dials[i].dialer, i == 0, &conn, err)) {
 			i++;
 			continue;
 		}
@@ -353,7 +355,7 @@ void lg_peer_probe(struct lg_peer *peer, int64_t now, int64_t silence)
 		retire(peer, &peer->probe);
 	} else if (!peer->probe && now >= peer->probe_at) {
 		peer->probe = lg_dialer_new(&peer->node, LG_CLIENT_ID, peer->pool->login, NULL);
-	} else if (peer->probe && poll_dialer(peer, peer->probe, &conn, &(struct kt_err){0})) {
+	} else if (peer->probe && poll_dialer(peer, peer->probe, true, &conn, &(struct kt_err){0})) {
 		retire(peer, &peer->probe);
 		/* A broker that serves the probe at once is only slow, and frequent probes would add to its load. */
 		peer->probe_at = now + (conn && !peer->is_back ? MIN(silence, PROBE_PAUSE_MAX) : KC_SILENCE_MS * LG_MS);
