@@ -65,9 +65,11 @@ if unshare -Urpf --mount-proc true 2>"$dir/log"; then
 	build=$dir/elsewhere start --port 0 --nodes 3 --plugin "$plugin" || exit 1
 	curl -s "$control/v1/status" >"$dir/status"
 	holds "$dir/status" '.pid == 1'
-	# The doses burn thread CPU time, so the lower bounds hold on a busy machine too.
-	expect 0 'a broker elsewhere' cost -b "$bootstrap" --observer Dose --option Dose.us=1000 --workload mixed \
-		"${short[@]}"
+	# The doses burn thread CPU time, so the lower bounds hold on a busy machine too. There are no consumers,
+	# which would fetch less often from the slower variant.
+	echo '{"topics": 20, "partitions": 3, "producers": [{"clients": 20, "share": 1}]}' >"$dir/writes.json"
+	expect 0 'a broker elsewhere' cost -b "$bootstrap" --observer Dose --option Dose.us=1000 \
+		--workload "$dir/writes.json" "${short[@]}"
 	holds "$result" '.comparisons[0].cpu.differenceNs.at > 500000 and any(.notes[]; test("only the heap"))'
 	holds "$result" '.cluster | .brokers == 3 and .busiestBroker == null and .addedCores > 0.5'
 	says '^  note: a fakebroker has no followers'

@@ -78,8 +78,9 @@ saw SyncGroup '.body.generationId > 3'
 saw ApiVersions '.header.clientId | test("-restarted-")'
 
 echo '{"a": 1}' >"$dir/good"
-expect 0 'a validator with its payloads' cost --workload mixed --validator JsonSyntax --payload-file "$dir/good"
-expect 3 'the topics of B have the validator' cost --workload mixed --validator JsonSyntax
+expect 0 'a validator with its payloads' cost --workload "$dir/shares.json" --validator JsonSyntax \
+	--payload-file "$dir/good"
+expect 3 'the topics of B have the validator' cost --workload "$dir/shares.json" --validator JsonSyntax
 says 'Produce: INVALID_RECORD'
 check 'no topic of a workload stays' control_holds status 'all(.topics[].name; startswith("cost-") | not)'
 
